@@ -13,7 +13,7 @@ export function deferred<T>(): Deferred<T> {
 }
 
 /**
- * An auto-reset event: `trigger` marks that there is work, `wait` returns at once if it was triggered
+ * An auto-reset event: `trigger` marks that there is work, `wait` returns immediately if it was triggered
  * since the last `wait`. Several triggers before a wait count as one.
  */
 export class Wakeup {
@@ -46,8 +46,8 @@ export class Wakeup {
 }
 
 /**
- * Ends waits when something is over. Unlike `Promise.race` with a promise for the end, which keeps some memory for each wait until
- * then, it leaves nothing behind.
+ * Rejects pending waits when `end` is called. Unlike `Promise.race` against a long-lived promise, which retains memory
+ * for each wait until that promise settles, it leaks nothing.
  */
 export class Ending {
   readonly #waiting = new Set<(error: unknown) => void>();
@@ -59,7 +59,7 @@ export class Ending {
     for (const reject of this.#waiting) reject(this.#end.error);
   }
 
-  /** Settles as `work`, unless the end comes first. */
+  /** Settles like `work`, unless `end` is called first. */
   async orEnd<T>(work: Promise<T>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     this.#waiting.add(reject);

@@ -1,4 +1,4 @@
-/** The functions that templates of charts have: those of Helm, and sprig's without cryptography and access to the machine. */
+/** The functions available in chart templates: Helm's, and sprig's except for cryptography and host access. */
 import { messageOf } from './errors.ts';
 import { TemplateSet } from './template/template-set.ts';
 import type { TemplateSetOptions } from './template/template-set.ts';
@@ -41,7 +41,7 @@ const functions: TemplateFunctions = withArities({
 });
 
 export interface ChartTemplateOptions extends Omit<TemplateSetOptions, 'functions'> {
-  /** Gets the messages of `required` and `fail`, which then do not end the rendering. */
+  /** Gets the messages of `required` and `fail`, which then do not abort rendering. */
   readonly onRefusal?: (message: string) => void;
 }
 

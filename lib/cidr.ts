@@ -16,7 +16,7 @@ export interface Cidr {
   readonly length: number;
 }
 
-/** Longer texts are not parsed. */
+/** Longer strings are not parsed. */
 const textLengthMax = 64;
 
 export function bitsOf(family: IpFamily): number {

@@ -11,7 +11,7 @@ export class CoalescingTimer {
     this.#onFire = onFire;
   }
 
-  /** Fires at the latest `delayMs` from now. */
+  /** Fires no later than `delayMs` from now. */
   fireWithin(delayMs: Ms): void {
     const atMs = this.#clock.monotonic() + delayMs;
     if (this.#pending !== undefined && this.#pending.atMs <= atMs) return;

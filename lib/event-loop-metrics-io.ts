@@ -2,7 +2,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import prometheus from 'prom-client';
 import type { Ms } from './clock.ts';
 
-/** Each sample wakes up the process: 100 per second take half a percent of a processor. */
+/** Each sample wakes up the process: 100 per second take half a percent of a CPU. */
 const sampleEveryMs: Ms = 100;
 
 /** For prom-client's own histogram, which cannot be turned off. */

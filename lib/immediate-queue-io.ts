@@ -6,7 +6,7 @@ const turnMs: Ms = 5;
 /**
  * A FIFO queue in front of `setImmediate`: each turn of the event loop runs callbacks for up to `turnMs`, and at least
  * one. Each component already cuts its own work into slices, but the slices of a dozen components in the same turn would
- * still block the event loop for long.
+ * still block the event loop for too long.
  */
 export class ImmediateQueue {
   readonly #queue: (() => void)[] = [];

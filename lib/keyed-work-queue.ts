@@ -5,7 +5,7 @@ import { sliceMaxMs } from './pacer.ts';
 /**
  * A FIFO queue of values by key that processes at most `perTurn` of them, for at most `sliceMaxMs`, in one turn of the event
  * loop; the first ones synchronously. A new value for a queued key replaces the old one. Besides keeping the event loop
- * responsive, this spreads the answers that thousands of clients send back.
+ * responsive, this spreads the responses that thousands of clients send back.
  */
 export class KeyedWorkQueue<Key, Value> {
   readonly #clock: Clock;

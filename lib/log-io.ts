@@ -35,7 +35,7 @@ function adapt(target: Pino, threshold: Threshold): Logger {
 }
 
 /**
- * The message of a `ClusterError` says everything, and its code where it comes from. pino's own serializer adds the messages
+ * A `ClusterError`'s message is complete, and its code identifies the source. pino's own serializer adds the messages
  * of all causes, which repeats them, and the stack.
  */
 function describeError(error: unknown): unknown {

@@ -18,7 +18,7 @@ export interface Metrics {
   gauge(name: string, help: string, labelNames?: readonly string[]): Gauge;
   /** A gauge that calls `read` at each scrape; the last registration of a name wins. */
   observedGauge(name: string, help: string, read: () => number): void;
-  /** As `observedGauge`, with one value for each set of labels that exists at the time of the scrape. */
+  /** Like `observedGauge`, with one value for each set of labels that exists at the time of the scrape. */
   observedGauges(
     name: string,
     help: string,

@@ -9,14 +9,14 @@ export interface PacerLimits {
 }
 
 /**
- * A slice ends after this time, whatever it has counted: while V8's garbage collector marks, the same hundred objects
+ * A slice ends after this time, regardless of its counts: while V8's garbage collector marks, the same hundred objects
  * can take fifty times as long.
  */
 export const sliceMaxMs: Ms = 3;
 
 /**
  * Cuts long work into slices and yields to the event loop between them. Simulated time does not pass during a slice, so
- * there only the counts matter, and the slices are deterministic.
+ * in simulations only the counts matter, and the slices are deterministic.
  */
 export class Pacer {
   readonly #clock: Clock;

@@ -15,7 +15,7 @@ export interface PemFile {
 const blockPattern =
   /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]*-----END (?:TRUSTED )?CERTIFICATE-----/g;
 
-function refusal(path: string, why: string, cause?: unknown): ClusterError {
+function fileError(path: string, why: string, cause?: unknown): ClusterError {
   return new ClusterError('INVALID_ARGUMENT', `${path}: ${why}`, { cause });
 }
 
@@ -25,7 +25,7 @@ export function requireCertificates({ path, bytes }: PemFile): readonly X509Cert
   const blocks = text.match(blockPattern) ?? [];
   if (blocks.length === 0) {
     const isKey = /-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text);
-    throw refusal(
+    throw fileError(
       path,
       isKey ? 'contains a private key, not a certificate' : 'contains no certificate',
     );
@@ -34,12 +34,15 @@ export function requireCertificates({ path, bytes }: PemFile): readonly X509Cert
     try {
       return new X509Certificate(block);
     } catch (error) {
-      throw refusal(path, `certificate ${at + 1} of ${blocks.length} is invalid`, error);
+      throw fileError(path, `certificate ${at + 1} of ${blocks.length} is invalid`, error);
     }
   });
 }
 
-/** Checks that the key is valid and matches the first certificate of the other file, and that this one has not expired. */
+/**
+ * Checks that the key is valid and matches the first certificate of the other file, and that this certificate has not
+ * expired.
+ */
 export function requireKeyPair(certificate: PemFile, key: PemFile, nowMs: Ms): void {
   const [own] = requireCertificates(certificate);
   let privateKey: KeyObject;
@@ -48,10 +51,13 @@ export function requireKeyPair(certificate: PemFile, key: PemFile, nowMs: Ms): v
   } catch (error) {
     const isEncrypted = Buffer.from(key.bytes).includes('ENCRYPTED');
     const why = isEncrypted ? 'the private key is encrypted: save it without a passphrase' : '';
-    throw refusal(key.path, why || 'contains no valid private key', error);
+    throw fileError(key.path, why || 'contains no valid private key', error);
   }
   if (own?.checkPrivateKey(privateKey) !== true)
-    throw refusal(key.path, `the private key does not match the certificate ${certificate.path}`);
+    throw fileError(key.path, `the private key does not match the certificate ${certificate.path}`);
   if (own.validToDate.getTime() < nowMs)
-    throw refusal(certificate.path, `the certificate expired on ${own.validToDate.toISOString()}`);
+    throw fileError(
+      certificate.path,
+      `the certificate expired on ${own.validToDate.toISOString()}`,
+    );
 }

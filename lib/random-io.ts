@@ -6,7 +6,7 @@ const poolBytes = 4096;
 const pooledBytesMax = 64;
 
 /**
- * Cryptographically secure; its bytes are fit for keys and tokens. Small requests are served from a pool, five times as
+ * Cryptographically secure; its bytes are suitable for keys and tokens. Small requests are served from a pool, five times as
  * fast as a system call each. Bytes are erased from the pool when they are handed out.
  */
 export function systemRandom(): Random {

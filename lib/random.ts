@@ -4,7 +4,7 @@ export interface Random {
   next(): number;
   /** Uniform integer in [0, bound); `bound` is an integer >= 1. */
   below(bound: number): number;
-  /** `length` random bytes; fit for secrets only if they are from `systemRandom`. */
+  /** `length` random bytes; suitable for secrets only if they are from `systemRandom`. */
   bytes(length: number): Uint8Array;
   /** An independent stream, determined by the parent's seed and `name`. */
   fork(name: string): Random;

@@ -40,7 +40,7 @@ export function decodeText(bytes: Uint8Array): string | TextProblem {
   const text = decode(bytes, encoding?.label ?? 'utf-8');
   if (text === undefined)
     return encoding === undefined
-      ? firstWrongLine(bytes)
+      ? firstInvalidLine(bytes)
       : { problem: 'invalid UTF-16: the file is damaged', line: 1 };
   const nul = text.indexOf('\0');
   // Classic Mac OS ends lines in CR.
@@ -51,7 +51,7 @@ export function decodeText(bytes: Uint8Array): string | TextProblem {
     : { problem: 'NUL character: is this a text file?', line };
 }
 
-function firstWrongLine(bytes: Uint8Array): TextProblem {
+function firstInvalidLine(bytes: Uint8Array): TextProblem {
   let [start, line] = [0, 1];
   for (;;) {
     const found = bytes.indexOf(lineFeed, start);

@@ -33,7 +33,7 @@ const hasWriter = /^\/(?:dev\/fd|proc)\//;
 
 const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
 
-function refusal(path: string, why: string, cause?: unknown): ClusterError {
+function fileError(path: string, why: string, cause?: unknown): ClusterError {
   return new ClusterError('INVALID_ARGUMENT', `${path}: ${why}`, { cause });
 }
 
@@ -49,21 +49,21 @@ function explained(path: string, error: unknown): ClusterError {
   if (error instanceof ClusterError) return error;
   const code = codeOf(error) ?? '';
   if (code === 'ENOENT') return new ClusterError('NOT_FOUND', `${path}: no such file`);
-  return refusal(path, reasons[code] ?? messageOf(error), error);
+  return fileError(path, reasons[code] ?? messageOf(error), error);
 }
 
 const tooLarge = (path: string, bytesMax: number): ClusterError =>
-  refusal(path, `larger than ${bytesMax} bytes`);
+  fileError(path, `larger than ${bytesMax} bytes`);
 
 function checkKind(path: string, stats: Stats, bytesMax: number): void {
-  if (stats.isDirectory()) throw refusal(path, 'is a directory');
+  if (stats.isDirectory()) throw fileError(path, 'is a directory');
   if (stats.isFile() && stats.size > bytesMax) throw tooLarge(path, bytesMax);
 }
 
 function textOf(path: string, bytes: Uint8Array): string {
   const text = decodeText(bytes);
   if (typeof text === 'string') return text;
-  throw refusal(`${path}:${text.line}`, text.problem);
+  throw fileError(`${path}:${text.line}`, text.problem);
 }
 
 /** Collects chunks up to a limit. */
@@ -100,7 +100,7 @@ export async function readTextFile(path: string, options: TextFileOptions = {}):
 
 const isInput = (path: string): boolean => path === '-' || path === '/dev/stdin';
 
-/** As `readTextFile`, for any content. */
+/** Like `readTextFile`, for any content. */
 export async function readDataFile(
   path: string,
   options: TextFileOptions = {},
@@ -139,7 +139,7 @@ async function readAll(
     else {
       // No writer yet, or it has not written anything yet.
       if (count === 0 && performance.now() - startedAt > writerTimeoutMs)
-        throw refusal(path, `nothing was written to this pipe for ${writerTimeoutMs / 1000} s`);
+        throw fileError(path, `nothing was written to this pipe for ${writerTimeoutMs / 1000} s`);
       await sleep(pollMs);
     }
   }
@@ -170,7 +170,7 @@ async function readStandardInput(
   return buffer.bytes();
 }
 
-/** As `readTextFile`, synchronous and for regular files only. */
+/** Like `readTextFile`, synchronous and for regular files only. */
 export function readTextFileSync(path: string, options: TextFileOptions = {}): string {
   const { bytesMax = defaultBytesMax } = options;
   let file: number | undefined;
@@ -178,7 +178,7 @@ export function readTextFileSync(path: string, options: TextFileOptions = {}): s
     file = openSync(path, openFlags);
     const stats = fstatSync(file);
     checkKind(path, stats, bytesMax);
-    if (!stats.isFile()) throw refusal(path, 'not a regular file');
+    if (!stats.isFile()) throw fileError(path, 'not a regular file');
     return textOf(path, readFileSync(file));
   } catch (error) {
     throw explained(path, error);

@@ -2,7 +2,7 @@
 declare const BUILD_VERSION: string | undefined;
 
 /**
- * The version of this program. That of a bundle names its commit, such as 0.1.0+743.gabc1234; from source it is that of
- * package.json, which a test checks.
+ * The version of this program. A bundle's version includes its commit, e.g. 0.1.0+743.gabc1234. When run from source it
+ * is the version in package.json, which a test checks.
  */
 export const version: string = typeof BUILD_VERSION === 'undefined' ? '0.1.0' : BUILD_VERSION;

@@ -1,4 +1,4 @@
-/** Makes a tar archive of a file or folder, without holding it in memory. */
+/** Creates a tar archive of a file or folder, without holding it in memory. */
 import { readdir, readlink } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
 import tar from 'tar-stream';
@@ -18,19 +18,19 @@ const plainIdMax = 0o777777;
 export interface PackOptions {
   /** Archives the target of a link instead of the link. */
   readonly followsLink: boolean;
-  /** Called for files that were left out. */
+  /** Called for skipped files. */
   readonly note: (text: string) => void;
 }
 
 /** Can be read once. */
 export interface PackedFiles extends AsyncIterable<Uint8Array> {
-  /** For an archive that may not have been read to its end. */
+  /** Call this if the archive may not have been read to the end. */
   close(): Promise<void>;
 }
 
 /**
- * The archive contains the last part of `path` and what is below it; with `/.` at its end only the latter. NOT_FOUND before the
- * first bytes.
+ * The archive contains the last component of `path` and everything below it, or only the contents if `path` ends in
+ * `/.`. Throws NOT_FOUND before any bytes are produced.
  */
 export async function packFiles(
   root: RootFolder,
@@ -46,7 +46,7 @@ export async function packFiles(
   return { [Symbol.asyncIterator]: () => archive, close: () => found.close() };
 }
 
-/** The name as the user wrote it: a link may have led to another one. */
+/** The name as the user wrote it: a link may have resolved to a different name. */
 function nameOf(path: string, { parts }: Located): string {
   const last = path.replace(/\/+$/, '').split('/').at(-1) ?? '';
   if (last === '.') return '.';
@@ -59,7 +59,7 @@ async function* archiveOf(
   { note }: PackOptions,
 ): AsyncGenerator<Uint8Array> {
   const pack = tar.pack();
-  // Its reader gets the error.
+  // The stream's reader gets the error.
   pack.on('error', () => undefined);
   const packer = new Packer(pack, note);
   const packing = packer.add(found.path, name, found.stat).then(
@@ -78,7 +78,7 @@ async function* archiveOf(
 class Packer {
   readonly #pack: tar.Pack;
   readonly #note: (text: string) => void;
-  /** First name of each file with several names. */
+  /** First name of each file with several hard links. */
   readonly #names = new Map<string, string>();
 
   constructor(pack: tar.Pack, note: (text: string) => void) {
@@ -87,28 +87,29 @@ class Packer {
   }
 
   async add(path: string, name: string, stat: Stats | undefined): Promise<void> {
-    if (this.#pack.destroyed) throw new ClusterError('CANCELLED', 'no more is read');
-    // It was removed meanwhile.
+    if (this.#pack.destroyed) throw new ClusterError('CANCELLED', 'the reader closed the archive');
+    // It was removed in the meantime.
     if (stat === undefined) return;
     const { uid, gid, mtime } = stat;
-    // With the bits of its type: tar-stream takes a mode of 0 for none.
+    // Includes the file type bits: tar-stream treats a mode of 0 as unset.
     const header = { name, uid, gid, mtime, mode: stat.mode, ...largeIds({ uid, gid }) };
     if (stat.isDirectory()) await this.#addFolder(path, header);
     else if (stat.isSymbolicLink())
       await this.#addHeader({ ...header, type: 'symlink', linkname: await readlink(path) });
-    else if (!stat.isFile()) this.#note(`${name}: left out, since it is not a regular file`);
+    else if (!stat.isFile()) this.#note(`${name}: skipped: not a regular file`);
     else await this.#addFile(path, header, stat);
   }
 
   async #addFolder(path: string, header: FileHeader): Promise<void> {
-    // Held open: its path may lead elsewhere later.
+    // Held open: its path may point elsewhere later.
     const folder = await openToRead(path);
     try {
       if (!(await folder.stat()).isDirectory()) return;
       await this.#addHeader({ ...header, type: 'directory' });
       const inside = `/proc/self/fd/${folder.fd}`;
       for (const name of await readdir(`${inside}/.`)) {
-        if (name.includes('\uFFFD')) this.#note(`${header.name}/${name}: left out, not UTF-8`);
+        if (name.includes('\uFFFD'))
+          this.#note(`${header.name}/${name}: skipped: name is not UTF-8`);
         else await this.#addChild(`${inside}/${name}`, `${header.name}/${name}`);
       }
     } finally {
@@ -116,14 +117,14 @@ class Packer {
     }
   }
 
-  /** What is removed or replaced meanwhile is left out. */
+  /** Skips entries that are removed or replaced in the meantime. */
   async #addChild(path: string, name: string): Promise<void> {
     try {
       await this.add(path, name, await statOf(path));
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException;
       if (!['ENOENT', 'ELOOP', 'ENXIO'].includes(code)) throw error;
-      this.#note(`${name}: left out, since it was changed meanwhile`);
+      this.#note(`${name}: skipped: changed during the copy`);
     }
   }
 
@@ -144,7 +145,7 @@ class Packer {
         error === undefined || error === null ? resolve() : reject(error),
       );
       done.catch(() => undefined);
-      // The size is in the archive already: what is appended is left out, what is missing is filled with zeros.
+      // The size is already in the header: appended bytes are dropped, missing bytes are filled with zeros.
       for (let left = stat.size; left > 0; ) {
         const buffer = Buffer.allocUnsafe(Math.min(readBytes, left));
         const { bytesRead } = await file.read(buffer, 0, buffer.length);

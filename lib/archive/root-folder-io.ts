@@ -1,7 +1,7 @@
 /**
- * Paths below a folder that others can change meanwhile, such as the root of a container. Each part of a path is opened below
- * a folder that is held open, and links are resolved here, not by the kernel: so neither an absolute link nor one that is
- * replaced at the wrong moment can lead outside.
+ * Resolves paths below a folder that other processes can change concurrently, such as a container's root. Each path
+ * component is opened relative to a folder that is held open, and links are resolved here, not by the kernel. So
+ * neither an absolute link nor one that is swapped at the wrong moment can escape the root.
  */
 import { constants } from 'node:fs';
 import type { Stats } from 'node:fs';
@@ -11,15 +11,15 @@ import { ClusterError } from '../errors.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 const linkHopsMax = 40;
-/** Of small files that are read at once. */
+/** Size limit for small files that are read whole. */
 const textBytesMax = 4 << 20;
 
-/** What links may do: lead to other places below the root, or nothing at all. */
+/** Whether links may point to other locations below the root, or are rejected. */
 export type LinkRule = 'inside' | 'refused';
 
 /** A name in a folder, for calls that do not follow links. */
 export interface Located {
-  /** Of the file, with links resolved; relative to the root. */
+  /** The file's path components, with links resolved; relative to the root. */
   readonly parts: readonly string[];
   /** Valid until `close`. */
   readonly path: string;
@@ -46,7 +46,8 @@ export class RootFolder {
   }
 
   /**
-   * NOT_FOUND if a folder of `path` is missing; the last part may be. `followsLast`: the target of a link instead of the link.
+   * NOT_FOUND if a folder of `path` is missing; the last component need not exist. `followsLast`: returns a link's
+   * target instead of the link.
    */
   async locate(path: string, followsLast: boolean): Promise<Located> {
     const folders: { readonly name: string; readonly handle: FileHandle }[] = [];
@@ -112,7 +113,7 @@ export class RootFolder {
   }
 }
 
-/** Does not wait for a writer if it has become a named pipe. */
+/** Does not block if the file has become a named pipe. */
 export const openToRead = (path: string): Promise<FileHandle> =>
   open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 

@@ -1,4 +1,4 @@
-/** Unpacks a tar archive into a folder that others can change meanwhile. */
+/** Unpacks a tar archive into a folder that other processes can change concurrently. */
 import { constants } from 'node:fs';
 import { lchown, link, lutimes, mkdir, open, symlink, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -12,11 +12,11 @@ import type { Located, RootFolder } from './root-folder-io.ts';
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_TRUNC, O_WRONLY } = constants;
 
 export interface UnpackOptions {
-  /** An archive of the user, which can only be unpacked into a folder. */
+  /** A user-supplied archive, which can only be unpacked into a folder. */
   readonly isStream: boolean;
   /** Files keep the owners in the archive; otherwise they belong to this process. */
   readonly keepsOwner: boolean;
-  /** Called for files that were left out. */
+  /** Called for skipped files. */
   readonly note: (text: string) => void;
 }
 
@@ -28,10 +28,10 @@ function ownerOf({ uid, gid, pax }: Header): readonly [uid: number, gid: number]
   return [Number(pax?.['uid'] ?? uid), Number(pax?.['gid'] ?? gid)];
 }
 
-/** The name of a sparse file, whose entry has another one and begins with a list of the file's parts. */
+/** A sparse file's real name. Its entry has a different name and begins with a map of the file's data regions. */
 const sparseNameOf = ({ pax }: Header): string | undefined => pax?.['GNU.sparse.name'];
 
-/** Finds the target first: NOT_FOUND if the folder that it is in does not exist. The function that it returns does the rest. */
+/** Locates the target first: NOT_FOUND if its parent folder does not exist. The returned function does the unpacking. */
 export async function unpackFiles(
   root: RootFolder,
   path: string,
@@ -49,7 +49,7 @@ class Unpacker {
   readonly #root: RootFolder;
   readonly #placement: Placement;
   readonly #options: UnpackOptions;
-  /** Modes and times of new folders, set when everything is in them. */
+  /** Modes and times of new folders, set after their contents are written. */
   readonly #folders: { readonly path: string; readonly header: Header }[] = [];
 
   constructor(root: RootFolder, placement: Placement, options: UnpackOptions) {
@@ -83,7 +83,7 @@ class Unpacker {
     const sparseName = sparseNameOf(header);
     if (sparseName !== undefined) {
       const advice = "run tar without '--sparse'";
-      this.#options.note(`${sparseName}: left out, since it is a sparse file: ${advice}`);
+      this.#options.note(`${sparseName}: skipped: sparse file: ${advice}`);
       return;
     }
     const parts = this.#placement.place(name, type === 'directory');
@@ -98,13 +98,13 @@ class Unpacker {
         await symlink(linkname, at.path);
         await this.#finish(at.path, header);
       } else if (type === 'link') await this.#makeLink(at, linkname);
-      else this.#options.note(`${name}: left out, since it is not a regular file`);
+      else this.#options.note(`${name}: skipped: not a regular file`);
     } finally {
       await at.close();
     }
   }
 
-  /** Archives may leave out the folders of their files. */
+  /** Archives may omit entries for parent folders. */
   async #locate(path: string): Promise<Located> {
     try {
       return await this.#root.locate(path, false);
@@ -123,7 +123,7 @@ class Unpacker {
   }
 
   async #makeFolder(at: Located, path: string, header: Header): Promise<void> {
-    // An existing one keeps its owner and mode.
+    // An existing folder keeps its owner and mode.
     if (at.stat?.isDirectory() === true) return;
     await this.#makeRoom(at);
     await mkdir(at.path, 0o700);
@@ -187,7 +187,7 @@ class Unpacker {
     if (stat?.isDirectory() === true)
       throw new ClusterError(
         'INVALID_ARGUMENT',
-        'cannot replace a folder by a file: remove it first',
+        'cannot replace a directory with a file: remove it first',
       );
     if (stat !== undefined) await unlink(path);
   }
@@ -195,7 +195,7 @@ class Unpacker {
   async #finishOpen(file: FileHandle, header: Header): Promise<void> {
     const { mode, mtime } = header;
     if (this.#options.keepsOwner) await file.chown(...ownerOf(header));
-    // After the owner, whose change removes the setuid bit.
+    // After chown, which clears the setuid bit.
     await file.chmod(mode & 0o7777);
     await file.utimes(mtime, mtime);
   }
@@ -206,7 +206,7 @@ class Unpacker {
   }
 }
 
-/** An error of the archive becomes that of the extraction. */
+/** An error in reading the archive fails the extraction. */
 async function feed(archive: AsyncIterable<Uint8Array>, extract: tar.Extract): Promise<void> {
   let wake = (): void => undefined;
   for (const event of ['drain', 'close']) extract.on(event, () => wake());

@@ -72,11 +72,11 @@ export function planArchive(view: ArchiveView, givenName: string): ArchivePlan {
   const images = found.flatMap(({ names, target }) =>
     (given === undefined ? names : [given]).map((name) => ({ name, target })),
   );
-  // Images without a name beside others, such as attestations, are skipped.
+  // Unnamed images next to named ones, such as attestations, are skipped.
   if (images.length === 0)
     throw new ClusterError(
       'IMAGE_INVALID',
-      'the image in the archive has no name: add --name, as in --name web:1',
+      'the image in the archive has no name: add --name, e.g. --name web:1',
     );
   return {
     images,

@@ -1,6 +1,6 @@
 /**
- * Image archives: OCI layouts and what `docker save` writes, as tar or compressed tar, in whatever
- * order their files are. Blobs are written straight into the content store, without a temporary copy.
+ * Image archives: OCI layouts and what `docker save` writes, as tar or compressed tar, with their files in any order.
+ * Blobs are written straight into the content store, without a temporary copy.
  */
 import { createHash } from 'node:crypto';
 import { pipeline, Readable } from 'node:stream';
@@ -14,13 +14,13 @@ import type { Compression } from './archive-images.ts';
 import { documentBytesMax } from './manifest.ts';
 import type { BlobCall, BlobSink, StoredBlob } from './blob-sink.ts';
 
-/** Archives with more files are refused. */
+/** Archives with more files are rejected. */
 const entryCountMax = 20_000;
-/** Characters of a path or link target; longer ones are refused. */
+/** Characters of a path or link target; longer ones are rejected. */
 const pathLengthMax = 4_096;
-/** Bytes of all manifests and configs, which are held in memory while the archive is read; more is refused. */
+/** Bytes of all manifests and configs, which are held in memory while the archive is read; more is rejected. */
 const heldBytesMax = 128 << 20;
-/** Bytes of an unpacked archive; larger ones are refused. */
+/** Bytes of an unpacked archive; larger ones are rejected. */
 const archiveBytesMax = 64 * 2 ** 30;
 
 type TarEntry = Readable & { readonly header: tar.Header };

@@ -1,4 +1,4 @@
-/** Where blobs of images are written: a content store. */
+/** Where image blobs are written: a content store. */
 export interface BlobCall {
   readonly signal: AbortSignal;
   /** The lease protects written blobs from garbage collection until an image refers to them. */
@@ -8,7 +8,7 @@ export interface BlobCall {
 export interface BlobWrite {
   /** Identifies the write: an unfinished one is resumed under the same ref. One writer at a time. */
   readonly ref: string;
-  /** sha256:<hex>; empty = not known before, and not resumable. */
+  /** sha256:<hex>; empty = not known in advance, and not resumable. */
   readonly expected: string;
   /** 0 = not known. */
   readonly sizeBytes: number;

@@ -1,4 +1,4 @@
-/** Parses indexes, manifests and configs of images from untrusted JSON. Pure. */
+/** Parses image indexes, manifests and configs from untrusted JSON. Pure. */
 import { ClusterError, messageOf } from '../errors.ts';
 import * as v from 'valibot';
 
@@ -48,7 +48,7 @@ export type Manifest = v.InferOutput<typeof manifestSchema>;
 
 const textList = v.optional(v.nullable(v.array(v.string())));
 const nanoseconds = v.optional(v.pipe(v.number(), v.finite()), 0);
-/** Not in the specification of OCI, but written by Docker and BuildKit. */
+/** Not in the OCI specification, but written by Docker and BuildKit. */
 const healthSchema = v.object({
   Test: textList,
   Interval: nanoseconds,
@@ -153,7 +153,7 @@ function isManifestType(mediaType: string): boolean {
   return ['', mediaTypes.manifest, mediaTypes.dockerManifest].includes(mediaType);
 }
 
-/** All platforms of an index, as in linux/amd64. */
+/** All platforms of an index, e.g. linux/amd64. */
 export function platformNames(manifests: readonly BlobDescriptor[]): readonly string[] {
   return manifests.flatMap(({ platform }) =>
     platform === undefined || platform.os === 'unknown'

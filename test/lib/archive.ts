@@ -94,7 +94,7 @@ test('files and folders go where docker cp puts them', async (t) => {
   }
 });
 
-test('impossible copies are refused', async (t) => {
+test('impossible copies are rejected', async (t) => {
   const refused = async (source: string, target: string, code: string, message: RegExp) =>
     await t.throwsAsync(copy(t, { from: app, source, to: { old: 'x' }, target }), {
       code,
@@ -102,8 +102,8 @@ test('impossible copies are refused', async (t) => {
     });
   await refused('missing', 'new', 'NOT_FOUND', /missing: no such file/);
   await refused('file', 'no/such/folder', 'NOT_FOUND', /no such file or directory/);
-  await refused('file', 'new/', 'NOT_FOUND', /new\/: no such folder/);
-  await refused('app', 'old', 'INVALID_ARGUMENT', /folder to the file old/);
+  await refused('file', 'new/', 'NOT_FOUND', /new\/: no such directory/);
+  await refused('app', 'old', 'INVALID_ARGUMENT', /directory to the file old/);
   await refused('file', 'old/new', 'INVALID_ARGUMENT', /old is not a directory/);
 });
 
@@ -133,7 +133,7 @@ test('modes, times, links and names are kept', async (t) => {
   t.is(readlinkSync(join(target, 'y/link')), '/etc/passwd');
 });
 
-test('large user and group ids are kept, also in archives of other programs', async (t) => {
+test('large user and group ids are kept, also in archives written by other programs', async (t) => {
   const [uid, gid] = [1_000_650_000, 300_000];
   const source = folder(t, { 'x/file': '1' });
   for (const path of ['x/file', 'x']) chownSync(join(source, path), uid, gid);
@@ -151,7 +151,7 @@ test('large user and group ids are kept, also in archives of other programs', as
   }
 });
 
-test('hard links of symbolic links are unpacked', async (t) => {
+test('hard links to symbolic links are unpacked', async (t) => {
   const source = folder(t, { 'x/link': '-> nowhere' });
   execFileSync('ln', ['-P', join(source, 'x/link'), join(source, 'x/same')]);
   const archive = execFileSync('tar', ['-c', '-C', source, 'x']);
@@ -163,7 +163,7 @@ test('hard links of symbolic links are unpacked', async (t) => {
   t.deepEqual(treeOf(target), { 'x/link': '-> nowhere', 'x/same': '-> nowhere' });
 });
 
-test('a sparse file is left out with a note, since its content is a list of its parts', async (t) => {
+test('a sparse file is skipped with a note, since its entry starts with a sparse map', async (t) => {
   const source = folder(t, { 'x/plain': '1' });
   execFileSync('truncate', ['-s', '1M', join(source, 'x/holes')]);
   const archive = execFileSync('tar', ['-cS', '--format=pax', '-C', source, 'x']);
@@ -175,10 +175,10 @@ test('a sparse file is left out with a note, since its content is a list of its 
   await unpack(Readable.from([archive]));
   await root.close();
   t.deepEqual(treeOf(target), { 'x/plain': '1' });
-  t.deepEqual(notes, ["x/holes: left out, since it is a sparse file: run tar without '--sparse'"]);
+  t.deepEqual(notes, ["x/holes: skipped: sparse file: run tar without '--sparse'"]);
 });
 
-test('links lead to places below the root only', async (t) => {
+test('links only resolve to locations below the root', async (t) => {
   const from = { 'etc/secret': 'inside', link: '-> /etc', up: '-> ../../../../etc/secret' };
   const read = async (source: string) => {
     const { tree } = await copy(t, { from, source, target: 'got', followsLink: true });

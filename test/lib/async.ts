@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import test from 'ava';
 import { Ending } from '#lib';
 
-test('an ending rejects waits in progress and later ones, and otherwise they settle as their work', async (t) => {
+test('Ending rejects pending and later waits, which otherwise settle like their work', async (t) => {
   const ending = new Ending();
   t.is(await ending.orEnd(Promise.resolve('done')), 'done');
   await t.throwsAsync(ending.orEnd(Promise.reject(new Error('failed'))), { message: 'failed' });
@@ -15,7 +15,7 @@ test('an ending rejects waits in progress and later ones, and otherwise they set
   await t.throwsAsync(ending.orEnd(Promise.reject(new Error('late'))), { message: 'first' });
 });
 
-test('waits that are over leave no memory behind, however long the end takes', async (t) => {
+test('completed waits leak no memory, however late end is called', async (t) => {
   setFlagsFromString('--expose-gc');
   const gc = runInNewContext('gc') as () => void;
   const ending = new Ending();

@@ -1,4 +1,7 @@
-/** What functions of charts make of unusual values, where Helm's users expect one result and no error says that it is another. */
+/**
+ * How chart functions handle unusual values, where Helm users expect a specific result and a different one would go
+ * unnoticed.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'ava';
@@ -118,11 +121,11 @@ for (const [text, message] of mistakes)
     t.throws(() => render(text), { message });
   });
 
-test('a function that charts do not have is no error where it is not called', (t) => {
+test('a function that is unavailable in charts is not an error unless it is called', (t) => {
   t.is(render('{{if .Values.secret}}{{lookup "v1" "Secret" "" "x"}}{{end}}ok'), 'ok');
 });
 
-test('a time without a zone is one of this machine', (t) => {
+test('a time without a zone is in the local time zone', (t) => {
   const program = `
     import { chartTemplates } from '#lib/chart-functions-io';
     const templates = chartTemplates();

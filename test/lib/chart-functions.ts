@@ -279,7 +279,7 @@ const mistakes: readonly (readonly [string, RegExp])[] = [
   ['{{semverCompare "badConstraint" "1.2.3"}}', /improper constraint: badConstraint$/],
   ['{{semverCompare "1.2.0" "badVersion"}}', /badVersion: invalid semantic version$/],
   ['{{regexMatch "(" "a"}}', /the expression is invalid/],
-  ['{{toDate "2006-01-02" "31.12.2017"}}', /cannot read "31.12.2017" as 2006-01-02$/],
+  ['{{toDate "2006-01-02" "31.12.2017"}}', /cannot parse "31.12.2017" as 2006-01-02$/],
   ['{{include "gone" .}}', /error calling include: template "gone" not defined$/],
   ['{{env "HOME"}}', /function "env" not defined$/],
 ];
@@ -290,7 +290,7 @@ for (const [text, message] of mistakes)
     t.is(error?.code, 'INVALID_ARGUMENT');
   });
 
-test('an error in another file names both places', (t) => {
+test('an error in another file names both locations', (t) => {
   const helpers = '{{define "h"}}\n{{.Values.a.b}}{{end}}';
   t.throws(() => render('{{include "h" .}}', { 'helpers.tpl': helpers }), {
     message:
@@ -299,7 +299,7 @@ test('an error in another file names both places', (t) => {
   });
 });
 
-test('a definition in a later file replaces an earlier one; those of tpl do not last', (t) => {
+test('a definition in a later file replaces an earlier one; definitions made in tpl do not persist', (t) => {
   const templates = chartTemplates();
   templates.add('a', '{{define "n"}}a{{end}}');
   templates.add('b', '{{define "n"}}b{{end}}');
@@ -310,7 +310,7 @@ test('a definition in a later file replaces an earlier one; those of tpl do not 
   t.is(templates.render('c', {}), 'cb');
 });
 
-test('a key such as __proto__ is a key like others', (t) => {
+test('a key such as __proto__ is an ordinary key', (t) => {
   t.is(
     render('{{set (dict) "__proto__" (dict "polluted" 1) | toJson}}'),
     '{"__proto__":{"polluted":1}}',
@@ -335,14 +335,14 @@ const endless: readonly string[] = [
 ];
 
 for (const text of endless)
-  test(`ends with an error: ${text}`, (t) => {
+  test(`fails with an error: ${text}`, (t) => {
     const self = { Values: { self: '{{tpl .Values.self .}}' } };
     const templates = chartTemplates();
     templates.add('x', text);
     t.throws(() => templates.render('x', self), { instanceOf: ClusterError });
   });
 
-test('expressions that others match in exponential time take none', (t) => {
+test('expressions that take exponential time in backtracking engines match quickly', (t) => {
   t.is(render(`{{regexMatch "^(a+)+$" (print (repeat 50000 "a") "b")}}`), 'false');
   t.is(render(`{{regexReplaceAll "(x+x+)+y" (repeat 1000 "x") ""}}`), 'x'.repeat(1_000));
 });

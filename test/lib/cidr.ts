@@ -65,7 +65,7 @@ test('a block contains its first and last address and nothing outside', (t) => {
   );
 });
 
-test('blocks overlap when one holds the other, and only then', (t) => {
+test('blocks overlap if and only if one contains the other', (t) => {
   const close = fc.record({
     value: fc.bigInt({ min: 0n, max: 4_095n }),
     length: fc.integer({ min: 20, max: 32 }),

@@ -3,7 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { compareDebianVersions } from '#lib';
 
-test('versions of builds are in order', (t) => {
+test('build versions sort in order', (t) => {
   const ordered = [
     '0.1.0~rc1',
     '0.1.0',
@@ -23,7 +23,7 @@ test('versions of builds are in order', (t) => {
       );
 });
 
-test('the order is that of dpkg', (t) => {
+test('the order matches dpkg', (t) => {
   const word = fc.constantFrom('0', '1', '10', '01', '.', '+', '~', 'g', 'a', 'Z', 'rc');
   const version = fc.array(word, { maxLength: 6 }).map((words) => `1${words.join('')}`);
   const isOlder = (a: string, b: string): boolean =>

@@ -33,7 +33,7 @@ test('long callbacks run in separate turns', async (t) => {
   t.is(new Set(ranIn).size, 4);
 });
 
-test('callbacks run in order, and those added meanwhile run last', async (t) => {
+test('callbacks run in order, and those added in the meantime run last', async (t) => {
   const { queue, hold } = manualQueue();
   const ran: string[] = [];
   const add = (name: string, next?: string): void =>

@@ -12,7 +12,7 @@ test('a slice is limited by items and by bytes', async (t) => {
   t.deepEqual([pacer.shouldYield(99), pacer.shouldYield(1)], [false, true]);
 });
 
-test('a slice is limited by time, and each slice has its own', async (t) => {
+test('a slice is limited by time, and each slice has its own time budget', async (t) => {
   const clock = manualClock();
   const pacer = new Pacer(clock, { itemsMax: 100, bytesMax: Infinity });
   clock.at = 2;

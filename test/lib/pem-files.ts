@@ -38,7 +38,7 @@ test('errors about certificates and keys name the file', async (t) => {
     });
 });
 
-test('a CLI context with an invalid certificate file is refused with its path', (t) => {
+test('a CLI context with an invalid certificate file is rejected with its path', (t) => {
   const file = join(import.meta.dirname, '../../package.json');
   const tls = { ca: file, certificate: file, key: file };
   t.throws(() => connectTo({ host: '127.0.0.1:1', tls }), {

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { requireKnownFormat } from '#lib';
 
-test('stored data in a newer format is refused with a clear error, older formats are accepted', (t) => {
+test('stored data in a newer format is rejected with a clear error, older formats are accepted', (t) => {
   for (const stored of [{}, { format: 1 }, { format: 2 }, { format: 'jpeg' }, null, 'text'])
     t.notThrows(() => requireKnownFormat('keys.json', stored, 2));
   t.throws(() => requireKnownFormat('keys.json', { format: 3 }, 2), {

@@ -51,13 +51,13 @@ const refused: Readonly<Record<string, readonly [bytes: Buffer, message: RegExp]
 };
 
 for (const [title, [bytes, message]] of Object.entries(refused))
-  test(`a file of ${title} is refused with the line number`, async (t) => {
+  test(`a file of ${title} is rejected with the line number`, async (t) => {
     const path = fileOf(bytes);
     await t.throwsAsync(readTextFile(path), { code: 'INVALID_ARGUMENT', message });
     t.throws(() => readTextFileSync(path), { code: 'INVALID_ARGUMENT', message });
   });
 
-test('directories and missing files are refused with the reason', async (t) => {
+test('directories and missing files are rejected with the reason', async (t) => {
   const cases: readonly (readonly [string, RegExp])[] = [
     [folder, /: is a directory$/],
     [join(folder, 'none'), /none: no such file$/],
@@ -69,7 +69,7 @@ test('directories and missing files are refused with the reason', async (t) => {
   }
 });
 
-test('a file of 1 GiB and an endless device are refused at once', async (t) => {
+test('a file of 1 GiB and an endless device are rejected immediately', async (t) => {
   const large = fileOf('');
   truncateSync(large, 1 << 30);
   const message = /: larger than 1048576 bytes$/;
@@ -123,7 +123,7 @@ test('waiting for standard input can be aborted', async (t) => {
   let out = '';
   for await (const chunk of child.stdout) {
     out += String(chunk);
-    // Whoever still waits reads an empty text.
+    // A reader that is still waiting gets an empty string.
     child.stdin.end();
   }
   t.is(out, 'aborted\nError: SIGINT\n');
