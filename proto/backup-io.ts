@@ -1,6 +1,6 @@
 /**
  * The file that `tsctl cluster backup` writes. Layout: magic (8 bytes) | header length u32 | header
- * (`BackupHeader`) | frames (length u32 | bytes) | end mark (u32 0) | SHA-256 of all before it. Numbers
+ * (`BackupHeader`) | frames (length u32 | bytes) | end mark (u32 0) | SHA-256 of all preceding bytes. Numbers
  * are little-endian. The frames together are an image of the store; with a key each is AES-256-GCM.
  */
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
@@ -58,7 +58,7 @@ function decrypted(key: Uint8Array, frame: number, bytes: Uint8Array): Uint8Arra
 function wrongKey(): ClusterError {
   return new ClusterError(
     'PERMISSION_DENIED',
-    'wrong unlock key: use the one that the cluster had when the backup was made',
+    'wrong unlock key: use the one that the cluster had when the backup was created',
   );
 }
 

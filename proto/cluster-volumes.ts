@@ -1,4 +1,4 @@
-/** The volumes of the cluster that a task mounts. Their names may be templates, as in `data-{{.Task.Slot}}`. */
+/** The cluster volumes that a task mounts. Their names may be templates, e.g. `data-{{.Task.Slot}}`. */
 import { MountKind } from './gen/tessera.ts';
 import type { Mount, Task, TaskSpec } from './gen/tessera.ts';
 import { fillText, sampleFacts } from './task-templates.ts';
@@ -23,7 +23,7 @@ export function hasVolumePerSlot(spec: TaskSpec | undefined): boolean {
 type Named = Pick<Task, 'serviceId' | 'serviceName' | 'labels' | 'slot' | 'spec'>;
 
 /**
- * Names of the volumes, each once. They depend only on the service and the slot, so that they are known before the task
+ * The volume names, without duplicates. They depend only on the service and the slot, so that they are known before the task
  * has a node.
  */
 export function clusterVolumesOf(task: Named): readonly string[] {

@@ -39,8 +39,8 @@ export function toJson<T>(codec: MessageCodec<T>, message: T): Json {
 }
 
 /**
- * Converts a message for templates. As `toJson`, but with non-enumerable properties ('', [], an empty `Map` or null) for omitted
- * fields, and with `Map`s for map fields.
+ * Converts a message for templates. Like `toJson`, but with non-enumerable properties ('', [], an empty `Map` or null)
+ * for omitted fields, and with `Map`s for map fields.
  */
 export function toFields<T>(codec: MessageCodec<T>, message: T): object {
   const out = {};

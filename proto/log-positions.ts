@@ -20,11 +20,11 @@ const keyOf = ({ taskId, containerName, stream }: Source): string =>
 export class LogPositions {
   readonly #options: LogOptions;
   readonly #progress = new Map<string, LogPosition & Progress>();
-  /** With a tail: lines before this time are not wanted, for any container. */
+  /** With a tail: lines before this time are not requested, for any container. */
   #beginMs: number;
   #hasLines = false;
 
-  /** `options` and `nowMs` are those of the first request. */
+  /** `options` and `nowMs` come from the first request. */
   constructor(options: LogOptions, nowMs: number) {
     this.#options = options;
     this.#beginMs = nowMs;
@@ -35,7 +35,7 @@ export class LogPositions {
     const key = keyOf(chunk);
     const { taskId, containerName, stream, atMs } = chunk;
     const known = this.#progress.get(key);
-    // Otherwise the clock of the node was set back.
+    // An older chunk is a repeat only while repeats are expected; otherwise the node's clock was set back.
     if (known !== undefined && known.known > 0 && atMs < known.atMs) return false;
     if (known?.atMs === atMs) {
       if (known.known > 0) {

@@ -1,18 +1,18 @@
-/** Services of Compose files whose tasks have containers of other services too. */
+/** Compose services whose tasks also run the containers of other Compose services. */
 import type { ContainerSpec, TaskSpec } from './gen/tessera.ts';
 
 const projectLabel = 'com.docker.compose.project';
 const serviceLabel = 'com.docker.compose.service';
 
-/** The service of a Compose file that the container was made for, as in `shop_proxy`. */
+/** The Compose service that the container was created for, e.g. `shop_proxy`. */
 export function composeServiceOf({ labels }: ContainerSpec): string {
   const key = (labels[serviceLabel] ?? '').replaceAll('.', '-');
   return `${labels[projectLabel] ?? ''}_${key}`.toLowerCase();
 }
 
 /**
- * The container that a service is named after. It is the first one, or a sidecar if those that share its network wait until
- * it is healthy.
+ * The container that a service is named after. It is the first one, or a sidecar if the containers that share its
+ * network wait for it to become healthy.
  */
 export function mainContainer(
   serviceName: string,

@@ -12,9 +12,9 @@ const messageBytesMax = 1 << 20;
 /** Received and not yet read; above this the other end has to wait. */
 const unreadBytesMax = 1 << 20;
 const alivePeriodMs: Ms = 4_000;
-/** Without any frame for this long, the other end is lost: its host has no power, or the network is cut. */
+/** After this long without a frame, the peer is considered lost: its host lost power, or the network is partitioned. */
 const silentMsMax: Ms = 15_000;
-/** For the other end to read the last frames. */
+/** Time for the other end to read the last frames. */
 const closeDeadlineMs: Ms = 5_000;
 /** Counted for each message, so that many small ones are limited too. */
 const overheadBytes = 64;
@@ -26,7 +26,7 @@ function writeFrame(socket: Socket, kind: number, payload: Uint8Array): boolean 
   head.writeUInt32BE(1 + payload.length);
   head[4] = kind;
   if (payload.length === 0) return socket.write(head);
-  // Both leave together, without a copy here.
+  // Sends header and payload together, without copying.
   socket.cork();
   socket.write(head);
   const hasRoom = socket.write(payload);
@@ -68,7 +68,7 @@ class SocketStream implements NodeStream {
     [Symbol.asyncIterator]: () => ({
       next: () => this.#next(),
       return: () => {
-        this.fail(new ClusterError('CANCELLED', 'the other end does not need more'));
+        this.fail(new ClusterError('CANCELLED', 'the other end stopped reading'));
         return Promise.resolve({ done: true, value: undefined });
       },
     }),
@@ -109,7 +109,7 @@ class SocketStream implements NodeStream {
 
   #take(piece: Uint8Array): void {
     this.#heardAtMs = this.#clock.monotonic();
-    // What still arrives after the end is read, or else the last frames from here could get lost with a reset.
+    // Keep reading and discarding after the stream ends; otherwise a TCP reset could drop the last frames sent.
     if (this.#error !== undefined || this.#isPeerDone) return;
     try {
       for (const bytes of this.#reader.read(piece)) this.#takeFrame(bytes[0], bytes.subarray(1));
@@ -144,7 +144,7 @@ class SocketStream implements NodeStream {
       if (value !== undefined) {
         this.#unreadBytes -= value.length + overheadBytes;
         if (this.#socket.isPaused() && this.#unreadBytes <= unreadBytesMax / 2) {
-          // The silence until here was its own.
+          // Reading was paused on this side, so that time does not count towards the peer's timeout.
           this.#heardAtMs = this.#clock.monotonic();
           this.#socket.resume();
         }

@@ -124,7 +124,7 @@ export function fromStatus(error: unknown): ClusterError {
   });
 }
 
-/** Whether the other side has sent this error. Otherwise it is from the connection. */
+/** Whether the peer sent this error. Otherwise it is a connection error. */
 export function isAnswer(error: ClusterError): boolean {
   const status = error.cause as Partial<grpc.ServiceError> | undefined;
   return (status?.metadata?.get(codeKey).length ?? 0) > 0;

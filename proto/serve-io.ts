@@ -25,7 +25,7 @@ export interface Identified {
 }
 
 export interface ServeOptions {
-  /** Throws a `ClusterError` to refuse the call; the handler is then not called. */
+  /** Throws a `ClusterError` to reject the call; the handler is then not called. */
   readonly identify: (call: IncomingCall) => Identified;
   readonly clock: Clock;
   readonly random: Random;

@@ -25,7 +25,7 @@ type Fill = (text: string, what: string) => string;
 
 /** The maximum length of an environment variable of a process. */
 const limits = { stepsMax: 10_000, lengthMax: 131_072 };
-/** Maximum total length of the expanded texts of a task. */
+/** Maximum total length of a task's expanded strings. */
 const lengthMax = 1_048_576;
 
 const functions: TemplateFunctions = {
@@ -89,7 +89,7 @@ export function hasTemplates({ hostname, containers, initContainers }: TaskSpec)
   );
 }
 
-/** One text, as `fillTemplates`. */
+/** Like `fillTemplates`, for one string. */
 export function fillText(text: string, what: string, facts: TaskFacts): string {
   return filler(facts)(text, what);
 }
@@ -100,8 +100,8 @@ export function fillTemplates(spec: TaskSpec, facts: TaskFacts): TaskSpec {
 }
 
 /**
- * As `fillTemplates`, for specs that were created before templates were supported: texts that are not valid templates for any task are
- * not changed.
+ * Like `fillTemplates`, for specs that were created before templates were supported: strings that are not valid templates
+ * for any task are not changed.
  */
 export function fillValidTemplates(spec: TaskSpec, facts: TaskFacts): TaskSpec {
   const fill = filler(facts);

@@ -1,5 +1,5 @@
 /**
- * Label of a container that a client will connect to: the size of its terminal, as in `120x40`. The program may look at it before
- * the client is connected.
+ * Label on a container that a client will attach to: its terminal size, e.g. `120x40`. The program may query the size
+ * before the client has attached.
  */
 export const terminalLabel = 'terminal.tessera.io/size';

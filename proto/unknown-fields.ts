@@ -13,7 +13,7 @@ export interface Extended {
   [unknownFields]?: UnknownFields | undefined;
 }
 
-/** Encoded fields with their tags. Unchangeable once the message is decoded. */
+/** Encoded fields with their tags. Immutable once the message is decoded. */
 export class UnknownFields {
   #bytes = new Uint8Array(64);
   #length = 0;
@@ -45,7 +45,7 @@ function* fieldsOf(fields: UnknownFields | undefined): Generator<readonly [numbe
   }
 }
 
-/** For messages with secrets: unknown fields may be some too. */
+/** For messages with secrets: unknown fields may contain secrets too. */
 export function withoutUnknown<T extends object>(message: T): T {
   return unknownFields in message ? { ...message, [unknownFields]: undefined } : message;
 }
@@ -63,9 +63,9 @@ export function changedUnknown(
   next: object,
   changed: readonly number[],
 ): UnknownFields | undefined {
-  const present = (before as Extended)[unknownFields];
+  const current = (before as Extended)[unknownFields];
   const added = (next as Extended)[unknownFields];
-  const kept = [...fieldsOf(present)].filter(([number]) => !changed.includes(number));
+  const kept = [...fieldsOf(current)].filter(([number]) => !changed.includes(number));
   if (added === undefined && kept.length === 0) return undefined;
   const merged = new UnknownFields();
   for (const [, bytes] of [...kept, ...fieldsOf(added)]) merged.add(bytes);

@@ -50,7 +50,7 @@ for (const [how, messageBytes] of [
   ['small messages', 10],
   ['more than the connection takes', 1 << 20],
 ] as const)
-  test(`a stream that its reader leaves early ends at the server: ${how}`, async (t) => {
+  test(`a stream abandoned by its reader is closed on the server: ${how}`, async (t) => {
     const { address, open, close } = await endlessServer(messageBytes);
     t.teardown(close);
     const client = new grpc.Client(address, grpc.credentials.createInsecure());

@@ -52,7 +52,7 @@ test('a long image is sent in chunks below 256 KiB', async (t) => {
   t.deepEqual(await unpacked(await packed([image])), Buffer.from(image));
 });
 
-test('a backup with any changed, missing or extra byte is refused, with or without a key', async (t) => {
+test('a backup with any changed, missing or extra byte is rejected, with or without a key', async (t) => {
   for (const key of [undefined, secret]) {
     const file = await packed([bytesOf('some objects'), bytesOf('and more')], key);
     for (let at = 0; at < file.length; at++) {
@@ -77,7 +77,7 @@ test('an encrypted backup can be verified without the key, and read only with th
   });
 });
 
-test('files that are not backups, or have another format, are refused with the reason', async (t) => {
+test('files that are not backups, or have another format, are rejected with the reason', async (t) => {
   const notOne = { code: 'INVALID_ARGUMENT', message: /not a backup/ };
   await t.throwsAsync(unpacked(bytesOf('#!/bin/sh\necho hello')), notOne);
   await t.throwsAsync(unpacked(new Uint8Array(0)), notOne);

@@ -37,7 +37,7 @@ test('a oneof decodes to the member that was set', (t) => {
   t.deepEqual(wire.ServiceSpec.decode(wire.ServiceSpec.encode(spec)).mode, spec.mode);
 });
 
-test('the bytes are those of protobufjs itself', (t) => {
+test('the encoded bytes match protobufjs', (t) => {
   const root = new protobuf.Root();
   protobuf.parse(readFileSync('proto/tessera/v1/objects.proto', 'utf8'), root);
   const type = root.lookupType('tessera.v1.Task');
@@ -49,7 +49,7 @@ test('the bytes are those of protobufjs itself', (t) => {
   t.deepEqual(wire.Task.decode(type.encode(type.create(decoded)).finish()), task);
 });
 
-test('an integer past 2^53 is refused on both sides', (t) => {
+test('an integer past 2^53 is rejected on both sides', (t) => {
   const meta = { ...wire.Meta.create(), version: 2 ** 53 };
   t.throws(() => wire.Meta.encode(meta), { message: /version: .* 2\^53/ });
   const bytes = Uint8Array.from([8, ...Array.from({ length: 9 }, () => 255), 1]);

@@ -3,7 +3,7 @@ import { LogChunk, LogOptions, LogPositions } from '#proto';
 
 const at = (atMs: number): LogChunk => LogChunk.create({ taskId: 't', containerName: 'c', atMs });
 
-test('lines after the clock of a node was set back are new, unless they are repeated after a reconnection', (t) => {
+test('lines logged after a node clock was set back count as new, unless they are repeated after a reconnection', (t) => {
   const positions = new LogPositions(LogOptions.create(), 0);
   const accepted = (...times: readonly number[]): readonly number[] =>
     times.filter((atMs) => positions.accept(at(atMs)));

@@ -27,7 +27,7 @@ async function read(stream: NodeStream): Promise<string> {
   }
 }
 
-test('messages arrive whole and in order in both directions, then the end', async (t) => {
+test('messages arrive whole and in order in both directions, then the stream ends', async (t) => {
   const { a, b, sockets } = await open(t);
   for (const text of ['one', '', 'three']) await a.send(bytes(text));
   a.end();
@@ -47,7 +47,7 @@ test('an error follows the messages before it, with its code', async (t) => {
   await t.throwsAsync(a.send(bytes('more')), { code: 'NOT_FOUND' });
 });
 
-test('a cut connection is UNAVAILABLE for a reader and for a sender that waits', async (t) => {
+test('a broken connection is UNAVAILABLE for a reader and for a blocked sender', async (t) => {
   const { a, b, sockets } = await open(t);
   const reading = read(a);
   const sending = (async () => {
@@ -81,14 +81,14 @@ test('a sender waits for a reader that does not read, with bounded buffers', asy
   await sending;
 });
 
-test('leaving the iteration fails the other end', async (t) => {
+test('leaving the read loop early fails the stream on the other end', async (t) => {
   const { a, b } = await open(t);
   await a.send(bytes('one'));
   for await (const _ of b.incoming) break;
-  t.regex(await read(a), /does not need more/);
+  t.regex(await read(a), /stopped reading/);
 });
 
-test('an end that falls silent is lost after 15 s', async (t) => {
+test('a silent peer is considered lost after 15 s', async (t) => {
   const [one, other] = await socketPair();
   t.teardown(() => [one, other].forEach((socket) => socket.destroy()));
   const clock = new VirtualClock();

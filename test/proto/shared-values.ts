@@ -55,7 +55,7 @@ test('messages decode correctly in any order', (t) => {
   );
 });
 
-test('a truncated message is refused, cached or not', (t) => {
+test('a truncated message is rejected, cached or not', (t) => {
   const whole = Task.encode(taskOf('cut:1'));
   for (const _ of [1, 2]) {
     for (let length = 5; length < whole.length; length++)

@@ -64,10 +64,10 @@ async function slowLink(t: ExecutionContext, port: number, bytesPerSecond: numbe
   return `127.0.0.1:${(link.address() as AddressInfo).port}`;
 }
 
-test('a slow connection that is busy with data is not taken for a dead one', async (t) => {
+test('a slow connection that is busy with data is not mistaken for a dead one', async (t) => {
   const chunks = 7;
   const address = await slowLink(t, await server(t, chunks), 800_000);
-  // Asks sooner than in production, so that the test is shorter.
+  // Pings sooner than in production, so that the test is shorter.
   const options = { ...channelOptions, 'grpc.keepalive_time_ms': 500 };
   const client = new grpc.Client(address, grpc.credentials.createInsecure(), options);
   t.teardown(() => client.close());

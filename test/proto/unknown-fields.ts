@@ -13,7 +13,7 @@ function newer(encoded: Uint8Array, ...numbers: readonly number[]): Uint8Array {
   return writer.finish();
 }
 
-/** The texts of these fields in an encoded message. */
+/** The string values of these fields in an encoded message. */
 function textsOf(encoded: Uint8Array): Readonly<Record<number, string>> {
   const reader = Reader.create(encoded);
   const texts: Record<number, string> = {};
