@@ -8,7 +8,7 @@ export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new RaftAssertionError(message);
 }
 
-/** For the end of an exhaustive `switch`. */
+/** For the default case of an exhaustive `switch`. */
 export function assertNever(value: never): never {
   throw new RaftAssertionError(`unexpected value: ${JSON.stringify(value)}`);
 }

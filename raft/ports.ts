@@ -49,7 +49,7 @@ export interface StateMachine {
   /**
    * The state as of the last applied entry. The call itself should be O(1), for example by a copy-on-write view, since the
    * chunks (about 256 KiB each) are read while `apply` continues. An async generator can create the view before its first
-   * `yield`, which the driver runs at once.
+   * `yield`, which the driver runs immediately.
    */
   snapshot(): AsyncIterable<Uint8Array>;
   /** Replaces the whole state. */

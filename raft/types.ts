@@ -8,7 +8,7 @@ export type MemberRole = 'voter' | 'learner';
 export interface Member {
   readonly id: MemberId;
   readonly role: MemberRole;
-  /** Opaque data of the application, such as an address; at most 4 KiB. */
+  /** Opaque application data, such as an address; at most 4 KiB. */
   readonly context: string;
 }
 
@@ -82,7 +82,7 @@ export type RejectReason =
 
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** How far one peer is, as the leader sees it. Invariant: 0 <= match < next. */
+/** One peer's replication progress, as the leader sees it. Invariant: 0 <= match < next. */
 export interface PeerProgress {
   readonly id: MemberId;
   readonly match: number;

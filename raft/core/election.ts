@@ -44,8 +44,8 @@ export function elect(state: CoreState, isTransfer: boolean): void {
 }
 
 /**
- * Whether this member is the only voter by a committed membership: then no other member can hold a lease. Before it is committed,
- * a leader that has removed itself may still hold one.
+ * Whether this member is the only voter in a committed membership: then no other member can hold a lease. Before it is
+ * committed, a leader that has removed itself may still hold one.
  */
 function isAlone(state: CoreState): boolean {
   if (state.isMembershipChanging) return false;
@@ -100,8 +100,8 @@ export function handleVoteRequest(state: CoreState, message: VoteRequest): void 
 
 /** Candidate: counts a response. */
 export function handleVoteResponse(state: CoreState, message: VoteResponse): void {
-  const wanted = state.role === 'candidate' ? 'vote-response' : 'pre-vote-response';
-  if (message.kind !== wanted) return;
+  const expected = state.role === 'candidate' ? 'vote-response' : 'pre-vote-response';
+  if (message.kind !== expected) return;
   if (!state.votes.has(message.from)) state.votes.set(message.from, !message.isRejected);
   switch (voteOutcome(state.memberships.voterSets, state.votes)) {
     case 'won':

@@ -8,9 +8,9 @@ export type ChangeProposal =
   | { readonly kind: 'rejected'; readonly reason: RejectReason };
 
 /**
- * Leader: appends a membership change, which takes effect at once (thesis §4.1). Rejected while another change is in progress,
- * and before an entry of this term is committed: otherwise two leaders could each commit a change unknown to the other
- * (D. Ongaro, "bug in single-server membership changes", raft-dev, 2015-07-10).
+ * Leader: appends a membership change, which takes effect immediately (thesis §4.1). Rejected while another change is
+ * in progress, and before an entry of this term is committed: otherwise two leaders could each commit a change unknown
+ * to the other (D. Ongaro, "bug in single-server membership changes", raft-dev, 2015-07-10).
  */
 export function proposeChange(state: CoreState, change: MembershipChange): ChangeProposal {
   if (state.role !== 'leader') return { kind: 'rejected', reason: 'not-leader' };

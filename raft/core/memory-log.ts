@@ -131,7 +131,7 @@ export class MemoryLog {
     return true;
   }
 
-  /** Marks entries up to (index, term) as durable; ignored if they were replaced meanwhile. */
+  /** Marks entries up to (index, term) as durable; ignored if they were replaced in the meantime. */
   stableTo(index: number, term: number): void {
     if (index > this.#stable && this.matches(index, term)) this.#stable = index;
   }
@@ -151,9 +151,9 @@ export class MemoryLog {
     this.#baseTerm = baseTerm;
   }
 
-  /** Replaces the whole log by a snapshot from the leader. */
+  /** Replaces the whole log with a snapshot from the leader. */
   restore(snapshot: SnapshotMeta): void {
-    assert(snapshot.index > this.#commit, 'a snapshot never takes commits back');
+    assert(snapshot.index > this.#commit, 'a snapshot never lowers the commit index');
     this.#baseIndex = snapshot.index;
     this.#baseTerm = snapshot.term;
     this.#entries = [];

@@ -193,8 +193,8 @@ export class RaftCore {
   }
 
   /**
-   * Leader: requests a linearizable read. `token` is returned in `Ready.reads`: at once with a valid lease, never if leadership is
-   * lost before. Returns false if this member is not the leader.
+   * Leader: requests a linearizable read. `token` is returned in `Ready.reads`: immediately with a valid lease, never
+   * if leadership is lost first. Returns false if this member is not the leader.
    */
   read(token: number): boolean {
     const state = this.#state;

@@ -7,7 +7,7 @@ export interface ReadState {
 
 /**
  * Linearizable reads of the leader (thesis §6.4). A round records the commit index and confirms by heartbeats that a majority still
- * accepts this leader. One round runs at a time; reads that arrive meanwhile share the next one.
+ * accepts this leader. One round runs at a time; reads that arrive in the meantime share the next one.
  */
 export class ReadQueue {
   #waiting: number[] = [];

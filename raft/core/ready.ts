@@ -18,7 +18,7 @@ export interface Write {
 /** The pending work of the driver. The parts can be processed in parallel. */
 export interface Ready {
   readonly write: Write | null;
-  /** Send at once. For `snapshot` messages, stream the snapshot. */
+  /** Send immediately. For `snapshot` messages, stream the snapshot. */
   readonly messages: readonly RaftMessage[];
   /** Restore the state machine from this snapshot, then call `applied`. */
   readonly restore: SnapshotMeta | null;

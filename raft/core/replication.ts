@@ -42,14 +42,14 @@ function appendToLog(state: CoreState, entries: readonly Entry[]): void {
   }
 }
 
-/** Leader: appends a membership, which takes effect at once, and sends it to its members. */
+/** Leader: appends a membership, which takes effect immediately, and sends it to its members. */
 export function appendMembership(state: CoreState, membership: Membership): void {
   appendOwn(state, [{ kind: 'membership', data: encodeMembership(membership) }]);
   followMembership(state);
   sendAppends(state);
 }
 
-/** Leader: tracks the progress of the current members; new ones are sent the entry at once. */
+/** Leader: tracks the progress of the current members; new ones are sent the entry immediately. */
 function followMembership(state: CoreState): void {
   const ids = new Set(state.memberships.all.map((member) => member.id));
   for (const id of state.progress.keys()) if (!ids.has(id)) state.progress.delete(id);

@@ -43,7 +43,7 @@ export function enterLeadership(state: CoreState): void {
 }
 
 function enterTerm(state: CoreState, term: number): void {
-  assert(term >= state.term, `term ${term} would go back behind ${state.term}`);
+  assert(term >= state.term, `term ${term} is lower than the current term ${state.term}`);
   if (term === state.term) return;
   state.term = term;
   state.vote = 0;

@@ -58,7 +58,7 @@ export class CoreState {
 
   /** The durable hard state, as acknowledged by the driver. */
   persisted: HardState;
-  /** Messages that can be sent at once. */
+  /** Messages that can be sent immediately. */
   outbox: RaftMessage[] = [];
   /** Messages that can be sent when all earlier changes are durable (thesis §3.8). */
   deferred: RaftMessage[] = [];
@@ -100,7 +100,7 @@ export class CoreState {
   }
 
   /**
-   * Sends a message at once if the term is durable. For messages of leaders, which do not depend on their own disk (thesis
+   * Sends a message immediately if the term is durable. For messages of leaders, which do not depend on their own disk (thesis
    * §10.2.1), and for responses that only contain the term.
    */
   send(message: Outgoing): void {

@@ -21,7 +21,7 @@ class KeyValues {
     this.map.set(key, value);
   }
 
-  /** Copies the state at once, so that later writes are not included. */
+  /** Copies the state up front, so that later writes are not included. */
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const pairs = [...this.map];
     for (let at = 0; at < pairs.length; at += 1000) {

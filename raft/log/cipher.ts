@@ -9,7 +9,7 @@ import { RaftError } from '../errors.ts';
  * counter. The log creates a new sealer whenever it is opened, for each snapshot and after each key rotation, never reuses a
  * number, and writes nothing after a failed write. So a frame that was lost in a crash, and whose number is used again after the
  * restart, was encrypted with another derived key: no pair of key and nonce is reused. Random 96-bit nonces would be safe for
- * only some weeks of writes.
+ * only a few weeks of writes.
  */
 export interface LogCipher {
   /** Id of the current key: 16 hex digits derived from the key. May change. */

@@ -13,7 +13,7 @@ export interface DurableLogOptions {
   /** A new segment is started when the current one exceeds this size. */
   readonly segmentBytesMax: number;
   /**
-   * The members of a new cluster, the same on each of them. Used only if the directory is empty, or has only the remainder of an
+   * The members of a new cluster, the same on each of them. Used only if the directory is empty, or has only the remains of an
    * interrupted first start.
    */
   readonly bootstrap?: Membership | undefined;
@@ -40,7 +40,7 @@ export class DurableLog {
 
   /**
    * Throws `RaftError`: `DATA_LOSS` for damage other than an incomplete last write, `WRONG_KEY` if the cipher does not know the key
-   * or the log is not encrypted, `UNKNOWN_FORMAT`; or errors of the disk.
+   * or the log is not encrypted, `UNKNOWN_FORMAT`; or disk errors.
    */
   static async open(
     disk: Disk,

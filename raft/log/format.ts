@@ -1,6 +1,6 @@
 import { RaftError } from '../errors.ts';
 
-/** Of segments and snapshots. */
+/** The format version of segments and snapshots. */
 const FORMAT_VERSION = 2;
 
 /** The first four bytes of files: 'ra', the kind of file, the format version. */

@@ -179,7 +179,7 @@ class SimulatedDisk implements MemoryDisk {
         const copy = bytes.slice();
         await wait('write');
         file.change({ kind: 'write', bytes: copy, offset });
-        // Not before: a crash during the operation can lose the write or part of it.
+        // Sync last: a crash during the operation can lose the write or part of it.
         if (isSynced) await sync();
       },
       truncate: async (lengthBytes) => {

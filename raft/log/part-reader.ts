@@ -10,7 +10,7 @@ export class PartReader {
     this.#source = chunks[Symbol.asyncIterator]();
   }
 
-  /** Throws `DATA_LOSS` if the stream ends too early; passes on errors of the stream. */
+  /** Throws `DATA_LOSS` if the stream ends too early; propagates stream errors. */
   async exactly(lengthBytes: number): Promise<Uint8Array> {
     const pieces: Uint8Array[] = [];
     let missing = lengthBytes;

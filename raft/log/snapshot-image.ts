@@ -14,7 +14,7 @@ import { SEAL_HEADER_BYTES, TAG_BYTES, writeSealHeader } from './cipher.ts';
  *
  *   magic u32 | index u64 | term u64 | membership bytes u32 | checksum u32 | [key id, salt] | membership
  *   parts: length u32 | checksum u32 | bytes
- *   end: 0xffffffff u32 | checksum u32 | bytes (none, or the seal of nothing)
+ *   end: 0xffffffff u32 | checksum u32 | bytes (none, or a sealed empty payload)
  *
  * Each checksum is seeded with the previous one. In an encrypted file, membership, parts and end are encrypted separately,
  * numbered, and bound to the header and their type: none can be omitted, reordered or moved to another file, and the file cannot

@@ -22,7 +22,7 @@ function nameOf(meta: SnapshotMeta): string {
 export class SnapshotStore {
   readonly #disk: Disk;
   readonly #cipher: LogCipher | undefined;
-  #asideCount = 0;
+  #tempCount = 0;
   /** All files: final name -> id of the encryption key. */
   readonly #keyIds = new Map<string, string>();
 
@@ -31,7 +31,7 @@ export class SnapshotStore {
     this.#cipher = cipher;
   }
 
-  /** The meta data of the latest snapshot, or null. Removes files of interrupted writes. */
+  /** The metadata of the latest snapshot, or null. Removes files of interrupted writes. */
   async open(): Promise<SnapshotMeta | null> {
     const names = await this.#disk.list(DIRECTORY);
     for (const name of names.filter((one) => one.endsWith('.tmp'))) {
@@ -63,9 +63,9 @@ export class SnapshotStore {
 
   /** Writes a durable snapshot and returns its size. If `chunks` fails, no file is left. */
   async save(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<number> {
-    const aside = `${DIRECTORY}/${nameOf(meta)}.${++this.#asideCount}.tmp`;
+    const tempPath = `${DIRECTORY}/${nameOf(meta)}.${++this.#tempCount}.tmp`;
     const sealer = this.#cipher?.sealer();
-    const file = await this.#disk.open(aside);
+    const file = await this.#disk.open(tempPath);
     let bytes: number;
     try {
       await file.truncate(0);
@@ -74,11 +74,11 @@ export class SnapshotStore {
     } catch (error) {
       // Report the first error; a failed cleanup adds no information.
       await file.close().catch(() => undefined);
-      await this.#disk.remove(aside).catch(() => undefined);
+      await this.#disk.remove(tempPath).catch(() => undefined);
       throw error;
     }
     await file.close();
-    await this.#disk.rename(aside, `${DIRECTORY}/${nameOf(meta)}`);
+    await this.#disk.rename(tempPath, `${DIRECTORY}/${nameOf(meta)}`);
     await this.#disk.syncDirectory(DIRECTORY);
     this.#keyIds.set(nameOf(meta), sealer?.keyId ?? '');
     return bytes;

@@ -40,7 +40,7 @@ function pathOf(number: number): string {
 
 /**
  * The write-ahead log: frames in numbered segments, with one synced write per frame. An incomplete last write is truncated; damage
- * anywhere else is refused with `DATA_LOSS`. As in any such log, damage to the very last frame cannot be distinguished from an
+ * anywhere else fails with `DATA_LOSS`. As in any such log, damage to the very last frame cannot be distinguished from an
  * incomplete write.
  *
  * Recovery reads one whole segment at a time into memory. After a failed write nothing more is written, since the state of the disk
@@ -75,7 +75,7 @@ export class Wal {
     this.#unsealer = new Unsealer(options.cipher);
   }
 
-  /** Reads all segments. Throws `DATA_LOSS`, `WRONG_KEY`, or errors of the disk. */
+  /** Reads all segments. Throws `DATA_LOSS`, `WRONG_KEY`, or disk errors. */
   static async open(
     disk: Disk,
     options: WalOptions,

@@ -63,7 +63,7 @@ export class Applier {
     return this.#isRestoring || this.#restoreNext !== null;
   }
 
-  /** Between two batches: the state is that of the last applied index. */
+  /** Between two batches: the state reflects the last applied index. */
   get isIdle(): boolean {
     return !this.isRestoring && this.#at >= this.#batch.length;
   }
@@ -81,7 +81,7 @@ export class Applier {
     else void after.then(() => this.#slice());
   }
 
-  /** Replaces the state by a snapshot after the current batch. */
+  /** Replaces the state with a snapshot after the current batch. */
   restore(meta: SnapshotMeta, chunks: () => AsyncIterable<Uint8Array>): void {
     const start = (): void => void this.#restore(meta, chunks());
     if (this.#at < this.#batch.length || this.#isRestoring) this.#restoreNext = start;

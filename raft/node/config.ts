@@ -19,8 +19,8 @@ export interface RaftNodeConfig {
   /** Encrypts log and snapshots. Default: not encrypted. */
   readonly cipher?: LogCipher;
   /**
-   * The members of a new cluster, the same on each of them. Ignored if the disk has a log, unless that is only the remainder of an
-   * interrupted first start. Omit it for members that join a running cluster.
+   * The members of a new cluster, the same on each of them. Ignored if the disk has a log, unless that is only the
+   * remains of an interrupted first start. Omit it for members that join a running cluster.
    */
   readonly bootstrap?: Membership;
 }

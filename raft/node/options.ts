@@ -8,7 +8,7 @@ import { RaftError } from '../errors.ts';
 export interface RaftNodeOptions {
   /** Length of a tick. Too short: needless elections on a busy host; too long: slow failover. */
   readonly tickMs?: number;
-  /** Ticks without a leader before an election, plus a random number up to the same. */
+  /** Ticks without a leader before an election, plus a random number up to the same value. */
   readonly electionTicks?: number;
   readonly heartbeatTicks?: number;
   /**
@@ -54,7 +54,7 @@ export interface RaftNodeOptions {
    * too short, short stalls move leadership needlessly: copying a large file to the same disk can delay a write by 0.4 s.
    */
   readonly writeStallMs?: number;
-  /** So does a leader whose ticks are late by more than this, three times in ten seconds. */
+  /** A leader also transfers leadership if its ticks are late by more than this three times in ten seconds. */
   readonly loopLagMs?: number;
   /** Minimum time between two such transfers. */
   readonly handOverPauseMs?: number;

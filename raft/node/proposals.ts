@@ -45,7 +45,7 @@ export class Proposals {
     return new Promise((resolve) => this.#queue.push({ data, resolve }));
   }
 
-  /** A write with everything that was added to the log starts. */
+  /** Called when a write of everything appended so far starts. */
   writeBegan(): void {
     this.#unwrittenBytes = 0;
   }

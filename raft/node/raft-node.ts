@@ -100,7 +100,7 @@ export class RaftNode {
 
   /**
    * Recovers the member from its disk and starts it. A single voter becomes leader within milliseconds. Throws `RaftError`
-   * (`BAD_INPUT`, `DATA_LOSS`, `WRONG_KEY`, `UNKNOWN_FORMAT`) or errors of the disk.
+   * (`BAD_INPUT`, `DATA_LOSS`, `WRONG_KEY`, `UNKNOWN_FORMAT`) or disk errors.
    */
   static async open(config: RaftNodeConfig): Promise<RaftNode> {
     const settings = settingsOf(config.options ?? {});
@@ -179,7 +179,8 @@ export class RaftNode {
 
   /**
    * Transfers leadership to `to`, after bringing it up to date. Resolves to true when this member is no longer the leader, and
-   * to false if it was not the leader, `to` is not a voter, or an election timeout has passed. Proposals are queued meanwhile.
+   * to false if it was not the leader, `to` is not a voter, or an election timeout has passed. Proposals are queued in
+   * the meantime.
    */
   transferLeadership(to: MemberId): Promise<boolean> {
     return this.#refusal() === null ? this.#handOvers.to(to) : Promise.resolve(false);
@@ -215,7 +216,7 @@ export class RaftNode {
 
   /**
    * Handles a snapshot from the leader. Resolves when it is durable and has replaced the log; the state machine is restored
-   * afterwards. Rejects with `BUSY`, `STALE`, `STOPPED`, or errors of `chunks` and the disk; nothing has changed then.
+   * afterwards. Rejects with `BUSY`, `STALE`, `STOPPED`, or errors from `chunks` or the disk; nothing has changed then.
    */
   async receiveSnapshot(
     header: RaftMessage,

@@ -17,7 +17,10 @@ export class Receiving {
     if (this.#saving !== null) throw new RaftError('BUSY', 'another snapshot is being received');
   }
 
-  /** Resolves when the snapshot is durable. Rejects with `STOPPED`, or errors of `chunks` and the disk; no file is left then. */
+  /**
+   * Resolves when the snapshot is durable. Rejects with `STOPPED`, or errors from `chunks` or the disk; no file is left
+   * then.
+   */
   async save(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const interrupted = new Promise<never>((_, reject) => {
       this.#interrupt = reject;

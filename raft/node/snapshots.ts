@@ -16,7 +16,7 @@ export interface SnapshotEvents {
   failed(error: unknown): void;
 }
 
-/** Retry delay if there was no space for a snapshot. Meanwhile the log can still be written. */
+/** Retry delay if there was no space for a snapshot. In the meantime the log can still be written. */
 const RETRY_MS = 30_000;
 
 /** Takes snapshots of the state machine and streams them to peers that need one. */
@@ -30,7 +30,7 @@ export class Snapshots {
   readonly #sending = new Set<AbortController>();
   #taking: Promise<void> | null = null;
   #isStopped = false;
-  /** The latest snapshot cannot be read: replace it by one of the state in memory. */
+  /** The latest snapshot cannot be read: replace it with a new snapshot of the in-memory state. */
   #isDamaged = false;
   /** Take a snapshot after this many applied entries. */
   #entries: number;
@@ -108,7 +108,7 @@ export class Snapshots {
   async #free(meta: SnapshotMeta): Promise<void> {
     const { log } = this.#core;
     const stale = this.#log.staleUntil;
-    // Segments with an old key are removed at once; entries for lagging peers stay in memory.
+    // Segments with an old key are removed immediately; entries for lagging peers stay in memory.
     const isForKey = stale !== null && stale <= meta.index;
     await this.#log.compact(log.snapshot, isForKey ? log.snapshot.index + 1 : log.first);
   }
@@ -175,7 +175,7 @@ export class Snapshots {
   }
 }
 
-/** Passes the chunks on, and calls `failed` with an error of their source. */
+/** Passes the chunks on, and calls `failed` if their source throws. */
 async function* observed(
   chunks: AsyncIterable<Uint8Array>,
   failed: (error: unknown) => void,

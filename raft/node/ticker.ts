@@ -2,22 +2,22 @@ import type { Clock } from '../ports.ts';
 import { membersOf } from '../core/membership.ts';
 import type { RaftCore } from '../core/raft-core.ts';
 
-/** A leader without other members sends no heartbeats: longer ticks save processor time. */
+/** A leader without other members sends no heartbeats: longer ticks save CPU time. */
 const aloneTicks = 20;
 
 /** What the length of a tick depends on. */
-type Situation = Pick<RaftCore, 'role' | 'membership'>;
+type TickInputs = Pick<RaftCore, 'role' | 'membership'>;
 
 /** The member's ticks. */
 export class Ticker {
-  readonly #core: Situation;
+  readonly #core: TickInputs;
   readonly #clock: Clock;
   readonly #tickMs: number;
   readonly #tick: (nextMs: number) => void;
   #timer: { cancel(): void };
 
   /** `tick` gets the time until the next one. */
-  constructor(core: Situation, clock: Clock, tickMs: number, tick: (nextMs: number) => void) {
+  constructor(core: TickInputs, clock: Clock, tickMs: number, tick: (nextMs: number) => void) {
     this.#core = core;
     this.#clock = clock;
     this.#tickMs = tickMs;

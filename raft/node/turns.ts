@@ -52,7 +52,7 @@ export class Turns {
 
   /**
    * Followers learn the commit index from the next append. If there is none, a separate message is sent after a short delay:
-   * with sequential writes, sending it at once would double the number of messages. When the delay is over, only the commit
+   * with sequential writes, sending it immediately would double the number of messages. When the delay is over, only the commit
    * index from its start is sent, since a newer one may still be carried by the next append.
    */
   sendCommitSoon(commit: number): void {

@@ -13,9 +13,9 @@ interface Waiting {
 }
 
 /**
- * Proposes entries from another process, over a socket to a member that calls `serveProposals`. Proposals are pipelined, in
- * frames of their own: for small entries a call of grpc-js costs more than the replication. The caller has to reconnect, and to
- * follow the leader, which `not-leader` outcomes name.
+ * Proposes entries from another process, over a socket to a member that calls `serveProposals`. Proposals are
+ * pipelined, in custom frames: for small entries a grpc-js call costs more than the replication. The caller has to
+ * reconnect, and to follow the leader, which `not-leader` outcomes name.
  */
 export class ProposalClient {
   readonly #socket: Socket;
@@ -46,7 +46,7 @@ export class ProposalClient {
   }
 
   /**
-   * As `RaftNode.propose`; never rejects. Additional outcomes: `rejected` without being sent (`too-large`, `queue-full`, or
+   * Like `RaftNode.propose`; never rejects. Additional outcomes: `rejected` without being sent (`too-large`, `queue-full`, or
    * `stopped` if the connection is closed), and `unknown` if there is no answer within `timeoutMs` or the connection closes.
    */
   propose(data: Uint8Array): Promise<ProposeOutcome> {

@@ -20,7 +20,7 @@ export function serveProposals(
   const cutter = new FrameCutter(limits.entryBytesMax);
   let unanswered = 0;
   let unansweredBytes = 0;
-  const goOn = (): void => {
+  const applyBackpressure = (): void => {
     const isFull =
       unanswered >= limits.unansweredMax ||
       unansweredBytes >= limits.unansweredBytesMax ||
@@ -36,10 +36,10 @@ export function serveProposals(
     unansweredBytes -= data.length;
     if (socket.destroyed) return;
     writeTogether(socket, frame(number, encodeOutcome(outcome)));
-    goOn();
+    applyBackpressure();
   };
   socket.on('error', () => socket.destroy());
-  socket.on('drain', goOn);
+  socket.on('drain', applyBackpressure);
   socket.on('data', (piece: Uint8Array) => {
     try {
       for (const { number, body } of cutter.cut(piece)) void propose(number, body);
@@ -47,6 +47,6 @@ export function serveProposals(
       socket.destroy(error as Error);
       return;
     }
-    goOn();
+    applyBackpressure();
   });
 }

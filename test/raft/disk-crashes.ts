@@ -59,7 +59,7 @@ function judge(
 
 for (const isSealed of [false, true]) {
   const kind = isSealed ? 'an encrypted log' : 'a log';
-  test(`${kind} loses nothing when power is cut between any two calls of the disk`, async (t) => {
+  test(`${kind} loses nothing when power is cut between any two disk calls`, async (t) => {
     const states = await statesOf(isSealed);
     const calls = await callsOf(isSealed);
     let cuts = 0;
@@ -149,7 +149,7 @@ test('old segments and snapshots are removed only after the new snapshot is dura
 });
 
 for (const code of ['ENOSPC', 'EIO', 'EROFS']) {
-  test(`${code} at any call of the disk costs no acknowledged write`, async (t) => {
+  test(`${code} at any disk call loses no acknowledged write`, async (t) => {
     for (const isSealed of [false, true]) {
       const states = await statesOf(isSealed);
       const calls = await callsOf(isSealed);

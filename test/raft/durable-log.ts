@@ -25,7 +25,7 @@ for (const [name, options] of variants) {
     t.true(walFiles(disk).length >= 3, 'the history spans segments');
   });
 
-  test(`${name}: with the last segment truncated at any byte the log is that after an earlier write`, async (t) => {
+  test(`${name}: with the last segment truncated at any byte the log is as it was after an earlier write`, async (t) => {
     const { disk, contents } = await history(options);
     const [path, bytes] = walFiles(disk).at(-1) ?? ['', new Uint8Array(0)];
     let reached = contents.length - 1;
@@ -37,7 +37,7 @@ for (const [name, options] of variants) {
     }
   });
 
-  test(`${name}: an earlier segment truncated at any byte is refused`, async (t) => {
+  test(`${name}: an earlier segment truncated at any byte is rejected`, async (t) => {
     const { disk } = await history(options);
     for (const [path, bytes] of walFiles(disk).slice(0, -1)) {
       for (let length = 0; length < bytes.length; length++) {
@@ -47,7 +47,7 @@ for (const [name, options] of variants) {
     }
   });
 
-  test(`${name}: a flipped byte results in the same log, that after an earlier write, or an error`, async (t) => {
+  test(`${name}: a flipped byte results in the same log, the log after an earlier write, or an error`, async (t) => {
     const { disk, contents } = await history(options);
     const all = walFiles(disk);
     const counts = { same: 0, earlier: 0, refused: 0 };
@@ -59,7 +59,7 @@ for (const [name, options] of variants) {
         if (outcome === 'refused') counts.refused++;
         else if (outcome === contents.at(-1)) counts.same++;
         else {
-          // Only the last write can be taken for torn.
+          // Only the last write can be mistaken for a torn write.
           t.is(contents.indexOf(outcome), contents.length - 2, `${path} at ${at}`);
           t.is(path, all.at(-1)?.[0] ?? '');
           counts.earlier++;
@@ -73,7 +73,7 @@ for (const [name, options] of variants) {
     );
   });
 
-  test(`${name}: a missing segment is refused`, async (t) => {
+  test(`${name}: a missing segment is rejected`, async (t) => {
     const { disk } = await history(options);
     for (const [path] of walFiles(disk).slice(0, -1)) {
       const files = new Map(disk.files());
@@ -82,7 +82,7 @@ for (const [name, options] of variants) {
     }
   });
 
-  test(`${name}: swapped segments are refused`, async (t) => {
+  test(`${name}: swapped segments are rejected`, async (t) => {
     const { disk } = await history(options);
     const [one, two] = walFiles(disk);
     const files = new Map(disk.files());
@@ -155,7 +155,7 @@ test('a suffix may be replaced from below the oldest remaining segment', async (
   t.true(recovered.entries.every(({ index, term }) => index <= 12 || term === 2));
 });
 
-test('a log of another format version is refused with UNKNOWN_FORMAT', async (t) => {
+test('a log of another format version is rejected with UNKNOWN_FORMAT', async (t) => {
   const { disk } = await history();
   const [path, bytes] = walFiles(disk)[0] ?? ['', new Uint8Array(0)];
   disk.overwrite(path, Uint8Array.from(bytes).fill(0x31, 3, 4));

@@ -14,7 +14,7 @@ const never = new Promise<never>(() => {});
 
 type End = 'killed' | 'EIO';
 
-/** Ends the process at disk call `at`, counted from 0. `name` is empty if there are fewer calls. */
+/** Kills the process at disk call `at`, counted from 0. `name` is empty if there are fewer calls. */
 async function endAt(
   at: number,
   end: End,

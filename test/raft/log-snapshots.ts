@@ -1,4 +1,4 @@
-/** Snapshots beside the log: complete or refused, and which segments they replace. */
+/** Snapshots beside the log: complete or rejected, and which segments they replace. */
 import test from 'ava';
 import { DurableLog, memoryDisk } from 'raft-ts';
 import {
@@ -62,7 +62,7 @@ test('a snapshot whose stream fails leaves no files', async (t) => {
 });
 
 for (const [name, options] of variants)
-  test(`${name}: a damaged snapshot is refused, wherever the damage is`, async (t) => {
+  test(`${name}: a damaged snapshot is rejected, wherever the damage is`, async (t) => {
     const disk = memoryDisk();
     const { log } = await DurableLog.open(disk, { ...options, bootstrap: membership });
     const meta = { index: 5, term: 1, membership };
@@ -86,7 +86,7 @@ for (const [name, options] of variants)
   });
 
 for (const [name, options] of variants) {
-  test(`${name}: a snapshot cut at any byte is refused`, async (t) => {
+  test(`${name}: a snapshot truncated at any byte is rejected`, async (t) => {
     const disk = memoryDisk();
     const { log } = await DurableLog.open(disk, { ...options, bootstrap: membership });
     const meta = { index: 5, term: 1, membership };

@@ -91,7 +91,7 @@ test('a slice respects its limits but has at least one entry', (t) => {
   t.deepEqual(log.slice(6, 5, Infinity), []);
 });
 
-test('a write whose entries were truncated meanwhile does not mark them stable', (t) => {
+test('a write whose entries were truncated in the meantime does not mark them stable', (t) => {
   const log = logOf([1, 1, 1]);
   log.append([entryAt(2, 2), entryAt(3, 2)]);
   log.stableTo(3, 1);
@@ -100,7 +100,7 @@ test('a write whose entries were truncated meanwhile does not mark them stable',
   t.is(log.stable, 3);
 });
 
-test('replacing committed entries and leaving gaps are refused', (t) => {
+test('replacing committed entries and leaving gaps are rejected', (t) => {
   const log = logOf([1, 1]);
   log.commitTo(2);
   t.throws(() => log.append([entryAt(2, 2)]), { message: /committed entry 2/ });

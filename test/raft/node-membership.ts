@@ -29,7 +29,7 @@ test('a new member starts as a learner, catches up by snapshot and becomes a vot
   t.is(joined.node.status().membership.members[1]?.role, 'voter');
 });
 
-test('a second change of members is refused while the first is not committed', async (t) => {
+test('a second membership change is rejected while the first is not committed', async (t) => {
   const cluster = await Cluster.of(3);
   const { node } = await cluster.leader();
   const first = node.changeMembership({ kind: 'add-learner', id: 4, context: '' });
@@ -74,7 +74,7 @@ test('the last voter can be neither removed nor demoted', async (t) => {
   }
 });
 
-test('a leader that removes itself transfers leadership at once', async (t) => {
+test('a leader that removes itself transfers leadership immediately', async (t) => {
   const cluster = await Cluster.of(3);
   const { node } = await cluster.leader();
   const { id } = node.status();

@@ -75,7 +75,7 @@ test('writes survive a restart of every member at once', async (t) => {
   t.deepEqual(leader.machine.values, ['kept']);
 });
 
-test('an isolated leader cannot commit: writes are unknown, reads are refused', async (t) => {
+test('an isolated leader cannot commit: writes are unknown, reads are rejected', async (t) => {
   const cluster = await Cluster.of(3);
   const { node } = await cluster.leader();
   cluster.cut(node.status().id);
@@ -87,7 +87,7 @@ test('an isolated leader cannot commit: writes are unknown, reads are refused', 
   t.is(node.status().role, 'follower');
 });
 
-test('a follower refuses proposals and names the leader', async (t) => {
+test('a follower rejects proposals and names the leader', async (t) => {
   const cluster = await Cluster.of(3);
   const { node } = await cluster.leader();
   const leaderId = node.status().id;
@@ -112,7 +112,7 @@ test('proposals that are too large or exceed the queue are rejected, the others 
   t.deepEqual(kinds, ['too-large', 'committed', 'committed', 'committed', 'queue-full']);
 });
 
-test('stopping rejects what is queued, and calls after it are refused', async (t) => {
+test('stopping rejects what is queued, and calls after it are rejected', async (t) => {
   const cluster = await Cluster.of(3);
   const { node } = await cluster.leader();
   const queued = node.propose(bytesOf('queued'));
@@ -227,7 +227,7 @@ test('a member that was isolated does not disturb the leader when it reconnects'
   t.is(node.status().term, term);
 });
 
-test('snapshots from an old leader, in parallel or for another member are refused', async (t) => {
+test('snapshots from an old leader, in parallel or for another member are rejected', async (t) => {
   const cluster = await Cluster.of(3);
   const { node } = await cluster.leader();
   const { id, term } = node.status();
@@ -280,7 +280,7 @@ test('a member can be stopped while it receives a snapshot', async (t) => {
   t.false(names.some((name) => name.endsWith('.tmp')));
 });
 
-test('invalid options and bootstraps are refused by name', async (t) => {
+test('invalid options and bootstraps are rejected by name', async (t) => {
   const open = (more: object): Promise<RaftNode> =>
     RaftNode.open({
       id: 1,

@@ -1,4 +1,7 @@
-/** A member that cannot be opened leaves no open files: Node ends the process when it finds one during garbage collection. */
+/**
+ * A member that cannot be opened leaves no open files: Node terminates the process when it finds one during garbage
+ * collection.
+ */
 import type { Disk, MemoryDisk } from 'raft-ts';
 import test from 'ava';
 import { bytesOf, Cluster } from '#test/_support/raft-cluster';
@@ -56,7 +59,7 @@ function open(disk: Disk, restore: () => Promise<void>): Promise<RaftNode> {
   });
 }
 
-test('no file stays open after a snapshot was refused by the state machine', async (t) => {
+test('no file stays open after a snapshot was rejected by the state machine', async (t) => {
   const { disk, open: opened } = counted(copyOf(await files()));
   const restore = (): Promise<void> => Promise.reject(new Error('newer format'));
   await t.throwsAsync(open(disk, restore), { message: 'newer format' });
@@ -75,7 +78,7 @@ test('no file stays open after a missing snapshot was found', async (t) => {
   t.deepEqual([...opened], []);
 });
 
-test('no file stays open after any call of the disk has failed', async (t) => {
+test('no file stays open after any disk call has failed', async (t) => {
   const whole = await files();
   const bootstrap = { members: [{ id: 1, role: 'voter' as const, context: '' }] };
   for (const content of [whole, new Map<string, Uint8Array>()]) {

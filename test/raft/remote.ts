@@ -164,7 +164,7 @@ test('a proposal without a timely answer is unknown, and late answers are ignore
   t.deepEqual(await second, { kind: 'committed', index: 2 });
 });
 
-test('too many or too large proposals are refused before they are sent', async (t) => {
+test('too many or too large proposals are rejected before they are sent', async (t) => {
   const member = held();
   const limits = { unansweredMax: 2, unansweredBytesMax: 10, entryBytesMax: 8 };
   const { client } = await pair(t, member, limits);

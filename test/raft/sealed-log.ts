@@ -86,7 +86,7 @@ test('no nonce is reused with the same key, even after crashes', async (t) => {
   t.true(used.size > 1000, `${used.size} seals`);
 });
 
-test('a file of another log under the same key is refused', async (t) => {
+test('a file of another log under the same key is rejected', async (t) => {
   // The same segment of a log with the same entries.
   const one = await history(encryptedOptions);
   const two = await history(encryptedOptions);

@@ -88,7 +88,7 @@ test('data that a killed process wrote but did not sync is synced before it is u
     const write = { hardState, entries: [entryAt(1)], snapshot: null, messages: [] };
     t.is(await Promise.race([log.append(write), turns()]), undefined);
     isStuck = false;
-    // Only the process has ended: data in the page cache can still be read.
+    // Only the process has exited: data in the page cache can still be read.
     const { recovered } = await DurableLog.open(disk, large);
     t.is(recovered.entries.length, 1);
     disk.crash(seededRandom(seed));
@@ -97,7 +97,7 @@ test('data that a killed process wrote but did not sync is synced before it is u
   }
 });
 
-test('a frame with the same sequence number from another history is refused', async (t) => {
+test('a frame with the same sequence number from another history is rejected', async (t) => {
   const one = await historyOf('a');
   const other = await historyOf('b');
   t.is(one.bytes.length, other.bytes.length);

@@ -8,7 +8,7 @@ interface Core {
   membership: ReturnType<typeof voters>;
 }
 
-/** Times of the ticks of one second, with the announced time until the next one. */
+/** The tick times within one second, with the announced time until the next one. */
 async function ticksOf(clock: VirtualClock, ticks: number[][]): Promise<readonly number[][]> {
   ticks.length = 0;
   await clock.advance(1_000);
