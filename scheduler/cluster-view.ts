@@ -53,7 +53,7 @@ export class ClusterView {
   readonly #nodes = new Map<string, NodeRecord>();
   readonly #services = new Map<string, ServiceRecord>();
   readonly #reservations = new Map<string, Reservation>();
-  /** Task ids by node, so that a node that is added (again) gets its sums. */
+  /** Task ids by node, so that a node that is added (again) gets its totals. */
   readonly #byNode = new Map<string, Set<string>>();
   readonly #order = new BTree<NodeRecord, undefined>(undefined, byCountThenId);
   readonly #outOfOrder = new Set<NodeRecord>();
@@ -118,9 +118,9 @@ export class ClusterView {
 
   /** Adds or updates a node. */
   setNode(node: Node): void {
-    const present = this.#nodes.get(node.id);
-    if (present !== undefined) {
-      describeNode(present, node);
+    const existing = this.#nodes.get(node.id);
+    if (existing !== undefined) {
+      describeNode(existing, node);
       return;
     }
     const record = newNodeRecord(node, this.volumes);
@@ -150,14 +150,14 @@ export class ClusterView {
       this.#unreserve(task.id);
       return;
     }
-    const present = this.#reservations.get(task.id);
+    const existing = this.#reservations.get(task.id);
     const isWanted = task.desiredState <= TaskState.COMPLETE;
     const ports = heldHostPorts(task);
     if (
-      present !== undefined &&
-      present.nodeId === task.nodeId &&
-      present.isWanted === isWanted &&
-      present.ports.length === 0 &&
+      existing !== undefined &&
+      existing.nodeId === task.nodeId &&
+      existing.isWanted === isWanted &&
+      existing.ports.length === 0 &&
       ports.length === 0
     )
       return;
@@ -165,7 +165,7 @@ export class ClusterView {
     this.#reserve(task.id, {
       nodeId: task.nodeId,
       serviceId: task.serviceId,
-      demand: present?.demand ?? demandOf(task),
+      demand: existing?.demand ?? demandOf(task),
       ports,
       isWanted,
       isNominated: false,
@@ -254,8 +254,8 @@ export class ClusterView {
   }
 
   #serviceRecord(id: string): ServiceRecord {
-    const present = this.#services.get(id);
-    if (present !== undefined) return present;
+    const existing = this.#services.get(id);
+    if (existing !== undefined) return existing;
     const record = new ServiceRecord();
     this.#services.set(id, record);
     return record;

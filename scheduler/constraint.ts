@@ -74,7 +74,7 @@ export function parseConstraint(text: string): Constraint {
   if (key.kind === 'ip' && parseRange(value) === undefined)
     throw invalid(text, `"${valueText}" is neither an IP address nor a CIDR`);
   if (key.kind === 'role' && value !== 'manager' && value !== 'worker')
-    throw invalid(text, 'a role is manager or worker');
+    throw invalid(text, 'the role must be manager or worker');
   const operator = text.slice(at, at + 2);
   return { key, isEqual: operator === '==', value: normalised(key, value), text };
 }
@@ -88,7 +88,7 @@ function normalised(key: ConstraintKey, value: string): string {
   return key.kind === 'architecture' ? architectureName(value) : value;
 }
 
-/** The processor architecture as OCI images name it. */
+/** The CPU architecture as OCI images name it. */
 export function architectureName(text: string): string {
   const lower = text.toLowerCase();
   if (lower === 'x86_64') return 'amd64';

@@ -22,13 +22,13 @@ export interface RefusedNode {
 export interface Explanation {
   /** Number of nodes checked: all, or the one the task is bound to. */
   readonly nodeCount: number;
-  /** As in "0/5 nodes are available: 3 Insufficient cpu, 2 node(s) had untolerated taint {k: v}.". */
+  /** E.g. "0/5 nodes are available: 3 Insufficient cpu, 2 node(s) had untolerated taint {k: v}.". */
   readonly summary: string;
   /** Ordered by node id. */
   readonly refused: readonly RefusedNode[];
-  /** Nodes that could run the task after all; empty for a task that was just refused. */
+  /** Nodes that could run the task after all; empty for a task that was just rejected. */
   readonly fitting: readonly string[];
-  /** Filters that refused at least one node. */
+  /** Filters that rejected at least one node. */
   readonly filters: ReadonlySet<FilterName>;
 }
 

@@ -50,15 +50,18 @@ function canRunTasks({ problemImpact }: NodeRecord, { stoppedBy }: Requirements)
   return problemImpact < stoppedBy;
 }
 
-/** As in "node(s) had a problem: nft". */
+/** E.g. "node(s) had a problem: nft". */
 function hostProblem({ node }: NodeRecord, { stoppedBy }: Requirements): string {
   const problems = node.description?.problems ?? [];
   const codes = problems.filter(({ impact }) => impact >= stoppedBy).map(({ code }) => code);
   return `node(s) had a problem: ${[...new Set(codes)].join(', ')}`;
 }
 
-function allowsPrivileges(record: NodeRecord, { asking }: Requirements): boolean {
-  return asking.length === 0 || forbiddenOn(record.node.description, asking) === undefined;
+function allowsPrivileges(record: NodeRecord, { hostAccessContainers }: Requirements): boolean {
+  return (
+    hostAccessContainers.length === 0 ||
+    forbiddenOn(record.node.description, hostAccessContainers) === undefined
+  );
 }
 
 function isNewEnough({ node }: NodeRecord, { agentVersion }: Requirements): boolean {
@@ -127,7 +130,7 @@ function eligibilityRefusal(record: NodeRecord, requirements: Requirements): Ref
   if (!allowsPrivileges(record, requirements))
     return refusal(
       'privileges',
-      `node(s) didn't allow ${forbiddenOn(record.node.description, requirements.asking)}`,
+      `node(s) didn't allow ${forbiddenOn(record.node.description, requirements.hostAccessContainers)}`,
     );
   if (!isNewEnough(record, requirements))
     return refusal(
@@ -162,7 +165,7 @@ function volumeConflict({ id, node, volumes }: NodeRecord, needed: Requirements)
 }
 
 /**
- * The first reason why `hasCapacity` fails, listing every short resource; or a missing volume,
+ * The first reason why `hasCapacity` fails, listing every insufficient resource; or a missing volume,
  * which Kubernetes checks at this point.
  */
 function capacityRefusal(

@@ -23,7 +23,7 @@ export interface Hint {
   readonly placed: number;
 }
 
-/** Nodes tried per group of nodes that refuse for the same reasons, and in total. */
+/** Nodes tried per group of nodes that reject the task for the same reasons, and in total. */
 const nodesPerReason = 4;
 const nodesMax = 24;
 /** Maximum number of changes tried together on one node. */
@@ -34,7 +34,7 @@ const tasksMax = 1_000;
 const hintsMax = 3;
 
 /**
- * The smallest changes that would place `tasks`, which are identical and refused by every node;
+ * The smallest changes that would place `tasks`, which are identical and rejected by every node;
  * smallest first. If no single change suffices, the smallest combination. Leaves the view
  * unchanged. O(nodes) per change tried.
  */
@@ -91,9 +91,9 @@ function closestNodes(refused: readonly RefusedNode[]): readonly RefusedNode[] {
   const alike = new Map<string, RefusedNode[]>();
   for (const one of refused) {
     const id = one.refusal.reasons.join('\n');
-    const present = alike.get(id);
-    if (present === undefined) alike.set(id, [one]);
-    else present.push(one);
+    const existing = alike.get(id);
+    if (existing === undefined) alike.set(id, [one]);
+    else existing.push(one);
   }
   return [...alike.values()]
     .flatMap((ones) => ones.sort((a, b) => shortfall(a) - shortfall(b)).slice(0, nodesPerReason))
@@ -113,22 +113,22 @@ function applyChanges(view: ClusterView, changes: readonly Remedy[]): () => void
   };
 }
 
-/** Runs `look` with the changes applied. */
+/** Runs `check` with the changes applied. */
 function withChanges<R>(
   view: ClusterView,
   task: Task,
   changes: readonly Remedy[],
-  look: (task: Task) => R,
+  check: (task: Task) => R,
 ): R {
   const undo = applyChanges(view, changes);
   try {
-    return look(changes.reduce((one, { task: change }) => change?.(one) ?? one, task));
+    return check(changes.reduce((one, { task: change }) => change?.(one) ?? one, task));
   } finally {
     undo();
   }
 }
 
-/** For each change that could help on the node: that change and any further ones it takes. */
+/** For each change that could help on the node: that change and any further ones it needs. */
 function* remediesOn(
   view: ClusterView,
   task: Task,
@@ -164,7 +164,7 @@ function nextOn(
   });
 }
 
-const helpedByRoom: readonly FilterName[] = [
+const capacityFilters: readonly FilterName[] = [
   'resources',
   'ports',
   'replicas-per-node',
@@ -187,7 +187,7 @@ function nodesToAdd(
   for (const { nodeId, refusal } of refused) {
     const node = view.node(nodeId)?.node;
     const isFull =
-      helpedByRoom.includes(refusal.filter) && (refusal.isResolvable || !isSize(refusal));
+      capacityFilters.includes(refusal.filter) && (refusal.isResolvable || !isSize(refusal));
     if (node?.status?.state !== NodeState.READY || !isFull) continue;
     const size = node.description?.resources?.cpuNano ?? 0;
     if (best === undefined || size > (best.description?.resources?.cpuNano ?? 0)) best = node;

@@ -33,7 +33,7 @@ export interface KindRecord {
   readonly kind: TaskKind;
   /** By node. */
   readonly all: Map<string, number>;
-  /** Those of `all` that are stopping; undefined if there never was one, the usual case. */
+  /** The tasks in `all` that are stopping; undefined if there never was one, the usual case. */
   stopping: Map<string, number> | undefined;
   readonly terms: readonly HeldTerm[];
   counted: Counted[];
@@ -55,8 +55,8 @@ export class KindIndex {
   /** The record of the task's kind. */
   recordOf(task: Task): KindRecord {
     const id = kindIdOf(task);
-    const present = this.#kinds.get(id);
-    if (present !== undefined) return present;
+    const existing = this.#kinds.get(id);
+    if (existing !== undefined) return existing;
     const kind = new TaskKind(id, task);
     const record: KindRecord = {
       kind,
@@ -84,8 +84,8 @@ export class KindIndex {
   /** Number of tasks per node that match all selections. */
   countsOf(selections: readonly TaskSelection[], isWantedOnly: boolean): NodeCounts {
     const id = `${isWantedOnly}/${selections.map((one) => one.id).join('&')}`;
-    const present = this.#counted.get(id);
-    if (present !== undefined) return present.counts;
+    const existing = this.#counted.get(id);
+    if (existing !== undefined) return existing.counts;
     if (this.#counted.size >= cachedCountsMax) this.#dropCounted();
     const counted: Counted = { selections, isWantedOnly, counts: new Map() };
     this.#counted.set(id, counted);
@@ -113,8 +113,8 @@ export class KindIndex {
   }
 
   #held(term: KindTerm): HeldTerm {
-    const present = this.#terms.get(term.id);
-    if (present !== undefined) return present;
+    const existing = this.#terms.get(term.id);
+    if (existing !== undefined) return existing;
     const held: HeldTerm = { term, counts: new Map() };
     this.#terms.set(term.id, held);
     const anchor = term.selection.anchor ?? '';

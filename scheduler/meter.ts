@@ -45,8 +45,7 @@ export class Meter {
 }
 
 /**
- * Yielded by decisions in slices at points where other work may run; the view must not change
- * meanwhile.
+ * Yielded by decisions in slices at points where other work may run; the view must not change during the pause.
  */
 export const pause = undefined;
 export type Pause = undefined;

@@ -1,4 +1,4 @@
-/** One node in the view: the object, and sums over its tasks. */
+/** One node in the view: the object, and totals over its tasks. */
 import { Availability, HostProblemImpact, NodeState, TaintEffect } from '#proto';
 import type { Node, Taint } from '#proto';
 import { HostPorts } from './host-ports.ts';

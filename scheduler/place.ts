@@ -29,9 +29,9 @@ export interface Placement {
 /** A task that no node can run now. */
 export interface Unplaced {
   readonly task: Task;
-  /** As in "0/5 nodes are available: 5 Insufficient cpu.". */
+  /** E.g. "0/5 nodes are available: 5 Insufficient cpu.". */
   readonly explanation: string;
-  /** Filters that refused at least one node; empty if there are no nodes. */
+  /** Filters that rejected at least one node; empty if there are no nodes. */
   readonly filters: ReadonlySet<FilterName>;
 }
 
@@ -53,7 +53,7 @@ export interface PlaceOptions {
 
 /**
  * Places all of `pending`, starting with tasks bound to a node (global services). Every placement
- * is counted in the view at once; the caller must `forget` those that the store rejects.
+ * is counted in the view immediately; the caller must `forget` those that the store rejects.
  */
 export function place(
   view: ClusterView,

@@ -51,7 +51,7 @@ export type Preemption =
        */
       readonly others: readonly PreemptionCandidate[];
     } & PreemptionCandidate)
-  /** `summary`: as in "preemption: 0/4 nodes are available: 4 Preemption is not helpful ...". */
+  /** `summary`: e.g. "preemption: 0/4 nodes are available: 4 Preemption is not helpful ...". */
   | {
       readonly kind: 'none';
       readonly summary: string;
@@ -153,8 +153,8 @@ function reusableCandidates(
 }
 
 /**
- * Tries nodes until there are enough candidates, since trying all 5,000 would take most of the time. Records why the others
- * are none.
+ * Tries nodes until there are enough candidates, since trying all 5,000 would take most of the time. Records why the
+ * other nodes are not candidates.
  */
 function* findCandidates(
   search: Search,

@@ -1,4 +1,4 @@
-/** The implicit taints of a node whose resources are nearly exhausted, as `node.tessera.io/memory-pressure:NoSchedule`. */
+/** The implicit taints of a node whose resources are nearly exhausted, e.g. `node.tessera.io/memory-pressure:NoSchedule`. */
 import { PressureKind, TaintEffect } from '#proto';
 import type { Node, Taint } from '#proto';
 import { reservedTaintPrefix } from './unreachable-taint.ts';
@@ -9,7 +9,7 @@ const names: Readonly<Record<PressureKind, string>> = {
   [PressureKind.PROCESSES]: 'pid-pressure',
 };
 
-/** Tasks that run stay: evicting them would move the load, and its pressure, to the next node. */
+/** Running tasks stay: evicting them would move the load, and its pressure, to the next node. */
 export const pressureTaints = ({ description }: Node): readonly Taint[] =>
   (description?.pressures ?? []).map(({ kind }) => ({
     key: `${reservedTaintPrefix}${names[kind] ?? 'pressure'}`,
@@ -19,7 +19,7 @@ export const pressureTaints = ({ description }: Node): readonly Taint[] =>
 
 const none: readonly Taint[] = [];
 
-/** Those set by users, and the implicit ones. */
+/** The taints set by users, plus the implicit ones. */
 export function taintsOf(node: Node): readonly Taint[] {
   const own = node.spec?.taints ?? none;
   const implicit = pressureTaints(node);

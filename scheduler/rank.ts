@@ -1,6 +1,5 @@
 /**
- * Ranks the nodes that could run a task, with their scores, for display. The order is that of
- * `place`.
+ * Ranks the nodes that could run a task, with their scores, for display. The order is the same as in `place`.
  */
 import { isBetter } from './candidate.ts';
 import type { Candidate } from './candidate.ts';

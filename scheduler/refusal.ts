@@ -29,7 +29,7 @@ export interface Shortage {
 
 export interface Refusal {
   readonly filter: FilterName;
-  /** At least one, as in "Insufficient cpu". */
+  /** At least one, e.g. "Insufficient cpu". */
   readonly reasons: readonly string[];
   /** Whether stopping other tasks on the node could help. */
   readonly isResolvable: boolean;

@@ -1,5 +1,5 @@
 /**
- * Remedies: for each reason to refuse a task, the changes a user could make, how to try them on the
+ * Remedies: for each reason for rejecting a task, the changes a user could make, how to try them on the
  * view, and their relative cost.
  */
 import { Availability, NodeDescription, NodeSpec, NodeState, NodeStatus } from '#proto';
@@ -117,7 +117,7 @@ function tolerate({ task, node }: RemedyTarget): readonly Remedy[] {
           inView: withNode(node, { spec }),
         }
       : {
-          text: `end the pressure on node ${nodeName(node)}: ${pressures.map(({ what }) => what).join('; ')}`,
+          text: `relieve the pressure on node ${nodeName(node)}: ${pressures.map(({ what }) => what).join('; ')}`,
           command: '',
           cost: 25,
           inView: withNode(node, { description }),
@@ -317,10 +317,10 @@ function dropAffinity({ reasons }: Refusal, { task }: RemedyTarget): readonly Re
       command: onService(task, `${flag}-rm ${shellQuote(text)}`),
       cost: 60,
       task: withPlacement((placement) => {
-        const present = placement[field];
-        if (present === undefined) return {};
+        const current = placement[field];
+        if (current === undefined) return {};
         return {
-          [field]: { ...present, required: present.required.filter((one) => one !== term) },
+          [field]: { ...current, required: current.required.filter((one) => one !== term) },
         };
       }),
     };

@@ -5,7 +5,7 @@ import type { ClusterView } from './cluster-view.ts';
 
 /** One possible change. */
 export interface Remedy {
-  /** As in "lower --reserve-cpu from 4 to 3.5". */
+  /** E.g. "lower --reserve-cpu from 4 to 3.5". */
   readonly text: string;
   /** The command for it; empty if there is none. */
   readonly command: string;
@@ -17,7 +17,7 @@ export interface Remedy {
   readonly inView?: (view: ClusterView) => () => void;
 }
 
-/** The task and the node that refuses it. */
+/** The task and the node that rejects it. */
 export interface RemedyTarget {
   readonly task: Task;
   readonly node: Node;

@@ -5,7 +5,7 @@ import { requirementsOf } from './requirements.ts';
 import { hasTopologyRules } from './topology-rules.ts';
 
 /**
- * Whether a changed node could help an unschedulable task, as Kubernetes' queueing hints. `skip`: it fails a static
+ * Whether a changed node could help an unschedulable task, like Kubernetes' queueing hints. `skip`: it fails a static
  * filter; `after-backoff`: it lacks capacity, or topology rules decide; `immediately`: it can run the task now.
  */
 export type RequeueHint = 'skip' | 'after-backoff' | 'immediately';

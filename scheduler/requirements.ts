@@ -17,11 +17,11 @@ export interface Requirements {
   readonly ports: readonly PortConfig[];
   /** Named volumes that must exist on the node. */
   readonly volumes: readonly string[];
-  /** Volumes of the cluster: the task runs on the node that has their data. */
+  /** Cluster volumes: the task runs on the node that has their data. */
   readonly clusterVolumes: readonly string[];
   /** Containers that the node must explicitly allow: privileged ones, devices. */
-  readonly asking: ReturnType<typeof askingContainers>;
-  /** Older agents would leave out a part of the task: they report a lower store version. */
+  readonly hostAccessContainers: ReturnType<typeof askingContainers>;
+  /** The minimum store version that the agent must report: older agents would ignore part of the task's spec. */
   readonly agentVersion: number;
   /** 0 = no limit. */
   readonly perNodeMax: number;
@@ -46,7 +46,7 @@ export function requirementsOf(task: Task): Requirements {
     ports: wantedHostPorts(task),
     volumes: existingVolumes(task),
     clusterVolumes: clusterVolumesOf(task),
-    asking: askingContainers(task.spec),
+    hostAccessContainers: askingContainers(task.spec),
     agentVersion: agentVersionFor(task),
     perNodeMax: placement?.replicasMaxPerNode ?? 0,
     tolerations: placement?.tolerations ?? [],
@@ -83,6 +83,6 @@ function existingVolumes({ spec }: Task): readonly string[] {
   const mounts = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(
     (container) => container.mounts,
   );
-  const wanted = mounts.filter(({ kind, isExisting }) => kind === MountKind.VOLUME && isExisting);
-  return wanted.length === 0 ? none : [...new Set(wanted.map(({ source }) => source))];
+  const existing = mounts.filter(({ kind, isExisting }) => kind === MountKind.VOLUME && isExisting);
+  return existing.length === 0 ? none : [...new Set(existing.map(({ source }) => source))];
 }

@@ -1,6 +1,6 @@
 /**
  * Node order for groups with topology rules or scores. Nodes at the same topology location are
- * equal to every rule about other tasks; each location keeps its nodes in a heap by score. A
+ * equivalent under every rule about other tasks; each location keeps its nodes in a heap by score. A
  * placement costs O(locations + log nodes), however many tasks there are.
  */
 import { hasFewerTasks, isBetter } from './candidate.ts';
@@ -206,9 +206,9 @@ function* bucketsByLocation(
     const location = rules.locate(candidate.record);
     if (rules.isFull(location)) continue;
     const id = locationId(location);
-    const present = byLocation.get(id);
-    if (present === undefined) byLocation.set(id, { location, candidates: [candidate] });
-    else present.candidates.push(candidate);
+    const existing = byLocation.get(id);
+    if (existing === undefined) byLocation.set(id, { location, candidates: [candidate] });
+    else existing.candidates.push(candidate);
   }
   const buckets: Bucket[] = [];
   for (const { location, candidates: alike } of byLocation.values()) {

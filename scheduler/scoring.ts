@@ -13,7 +13,7 @@ const strategyWords: Readonly<Record<SchedulingStrategy, Strategy>> = {
 /** Maximum weight; 0 disables a score. */
 export const weightMax = 100;
 
-/** Names of all weights, as in "resources". */
+/** Names of all weights, e.g. "resources". */
 export const weightNames: readonly string[] = Object.keys(defaultScoring.weights);
 
 /** The defaults, overridden by the spec. Unknown names are ignored. */

@@ -62,7 +62,7 @@ export function kindIdOf(task: Task): string {
   const { labels, spec } = task;
   const placement = spec?.placement;
   const version = `${task.serviceId}/${task.specVersion}/${task.serviceName}`;
-  // Their volumes may be on different nodes.
+  // Per-slot volumes may be on different nodes, so each slot is its own kind.
   const named = hasVolumePerSlot(spec) ? `${version}/${task.slot}` : version;
   let hasLabels = false;
   for (const _ in labels) hasLabels = true;

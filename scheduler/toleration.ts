@@ -9,7 +9,7 @@ const effectNames: Readonly<Record<TaintEffect, string>> = {
   [TaintEffect.NO_EXECUTE]: 'NoExecute',
 };
 
-/** Identifies a taint on its node by key and effect, as in "disk:NoSchedule". */
+/** Identifies a taint on its node by key and effect, e.g. "disk:NoSchedule". */
 export function taintId({ key, effect }: Pick<Taint, 'key' | 'effect'>): string {
   return `${key}:${effectNames[effect]}`;
 }
@@ -77,14 +77,14 @@ export function countUntoleratedSoft(
 
 /** When a NoExecute taint evicts a task. */
 export interface EvictionDeadline {
-  /** -Infinity: at once; Infinity: never. */
+  /** -Infinity: immediately; Infinity: never. */
   readonly deadlineMs: Ms;
   /** The taint that evicts it. */
   readonly taint: Taint | undefined;
 }
 
 /**
- * When the NoExecute taints of a node evict a task with these tolerations; the earliest counts.
+ * When the NoExecute taints of a node evict a task with these tolerations; the earliest deadline applies.
  * `tolerationSeconds` runs from when the taint was added or the task assigned, whichever is later:
  * stored values, so that the deadline survives a change of leader.
  */
@@ -107,7 +107,7 @@ export function evictionDeadline(
 }
 
 /**
- * The deadline for a task whose service has newer tolerations than the task. The service's count,
+ * The deadline for a task whose service has newer tolerations than the task. The service's tolerations take precedence,
  * but cannot extend a limit that the task's own tolerations set.
  */
 export function taskEvictionDeadline(

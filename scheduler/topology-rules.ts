@@ -22,7 +22,7 @@ import { TaskKind, kindIdOf } from './task-kind.ts';
 
 type MaybeDomain = Domain | undefined;
 
-/** A node's topology location: nodes at the same location are equal to all rules. */
+/** A node's topology location: nodes at the same location are equivalent under all rules. */
 export interface Location {
   /** In the order of the rules; undefined if the node lacks the key. */
   readonly hard: readonly MaybeDomain[];
@@ -215,7 +215,7 @@ export function definesTopologyRules(task: Task): boolean {
   return affinity !== undefined || antiAffinity !== undefined || topologySpread.length > 0;
 }
 
-/** Whether any rule about other tasks applies to the task: its own, or that of an existing task. */
+/** Whether any rule about other tasks applies to the task: its own, or an existing task's. */
 export function hasTopologyRules(view: ClusterView, task: Task): boolean {
   if (definesTopologyRules(task)) return true;
   if (!view.kinds.hasTerms) return false;

@@ -1,6 +1,6 @@
 /**
- * The implicit taint of a DOWN node, `node.tessera.io/unreachable:NoExecute`. Tasks are replaced at
- * once, as in Swarm, unless the service tolerates this taint by name.
+ * The implicit taint of a DOWN node, `node.tessera.io/unreachable:NoExecute`. Tasks are replaced immediately, as in
+ * Swarm, unless the service tolerates this taint by name.
  */
 import type { Ms } from '#lib';
 import { TaintEffect } from '#proto';
@@ -11,7 +11,7 @@ import { tolerates } from './toleration.ts';
 export const reservedTaintPrefix = 'node.tessera.io/';
 export const unreachableTaintKey = `${reservedTaintPrefix}unreachable`;
 /** The second is Kubernetes' name, for services that were written for it. */
-const namesOfIt: readonly string[] = [unreachableTaintKey, 'node.kubernetes.io/unreachable'];
+const unreachableKeys: readonly string[] = [unreachableTaintKey, 'node.kubernetes.io/unreachable'];
 
 /**
  * The toleration that names the taint. A wildcard does not count: a service that tolerates all
@@ -20,7 +20,7 @@ const namesOfIt: readonly string[] = [unreachableTaintKey, 'node.kubernetes.io/u
 function namedBy(tolerations: readonly Toleration[]): Toleration | undefined {
   return tolerations.find(
     (one) =>
-      namesOfIt.includes(one.key) &&
+      unreachableKeys.includes(one.key) &&
       tolerates(one, { key: one.key, value: '', effect: TaintEffect.NO_EXECUTE }),
   );
 }
@@ -33,7 +33,7 @@ function deadlineMs(node: Node, toleration: Toleration, assignedAtMs: Ms): Ms {
 }
 
 /**
- * When a task on a DOWN node is to be replaced, ms since the epoch, by its service's present
+ * When a task on a DOWN node is to be replaced, ms since the epoch, by its service's current
  * tolerations; undefined: the service does not tolerate lost nodes; Infinity: not until the node is
  * back or removed. Cannot extend a limit that the task's own tolerations set. Computed from stored
  * values, so that every leader gets the same result.

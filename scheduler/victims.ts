@@ -79,7 +79,7 @@ function trialInView(input: VictimsInput): Trial {
 }
 
 /**
- * Runs on a copy of the node's sums, which is many times faster: most unschedulable tasks lack only
+ * Runs on a copy of the node's totals, which is many times faster: most unschedulable tasks lack only
  * resources.
  */
 function trialOfResources({ view, task, requirements, record }: VictimsInput): Trial {
@@ -203,7 +203,7 @@ function costs({ victims, violationCount }: PreemptionCandidate): readonly numbe
 
 /**
  * Cheapest first, as Kubernetes ranks them: fewest budget violations, lowest top priority, smallest
- * sum of priorities, fewest victims, latest start. Equal ones by id, so that a plan can name the node.
+ * sum of priorities, fewest victims, latest start. Ties are broken by node id, so that a plan can name the node.
  */
 export function byCost(offers: readonly PreemptionCandidate[]): readonly PreemptionCandidate[] {
   const priced = offers.map((offer) => ({ offer, costs: costs(offer) }));

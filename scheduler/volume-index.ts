@@ -1,9 +1,9 @@
-/** Where the volumes of the cluster are: their tasks run on the same node. */
+/** The location of a cluster volume: tasks that mount it run on the same node. */
 
 export interface VolumeLocation {
   /** The only node for tasks that mount the volume; empty = none at this time. */
   readonly nodeId: string;
-  /** As in "is on host1", or "is being moved to host2". */
+  /** E.g. "is on host1", or "is being moved to host2". */
   readonly state: string;
 }
 

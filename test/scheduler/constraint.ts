@@ -63,7 +63,7 @@ const wrong: readonly (readonly [string, RegExp])[] = [
   ['node.role=manager', /has neither == nor !=/],
   ['==x', /has no key/],
   ['node.role==', /has no value/],
-  ['node.role==boss', /a role is manager or worker/],
+  ['node.role==boss', /the role must be manager or worker/],
   ['node.colour==red', /unknown key "node.colour" \(known: node.id, node.hostname/],
   ['node.labels.==red', /unknown key "node.labels."/],
   ['node.labels.a b==red', /unknown key "node.labels.a b"/],
@@ -73,7 +73,7 @@ const wrong: readonly (readonly [string, RegExp])[] = [
 ];
 
 for (const [text, expected] of wrong) {
-  test(`${text.slice(0, 30)} is refused with what is wrong`, (t) => {
+  test(`${text.slice(0, 30)} is rejected with the reason`, (t) => {
     const error = t.throws(() => parseConstraint(text));
     t.true(hasCode(error, 'INVALID_SPEC'));
     t.regex(messageOf(error), expected);
@@ -81,7 +81,7 @@ for (const [text, expected] of wrong) {
   });
 }
 
-test('any text is either parsed or rejected with INVALID_SPEC', (t) => {
+test('any string is either parsed or rejected with INVALID_SPEC', (t) => {
   const operand = fc.stringMatching(/^[a-z.=! ]*$/);
   fc.assert(
     fc.property(fc.oneof(fc.string(), operand), (text) => {

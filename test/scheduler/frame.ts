@@ -97,7 +97,7 @@ test('filter order: nothing fails once every problem is fixed', (t) => {
   t.is(new Set(filterNames).size, filterNames.length);
 });
 
-test('weights: those of Kubernetes, and one of our own for few tasks of the service', (t) => {
+test('weights: the Kubernetes defaults, plus one that prefers nodes with few tasks of the service', (t) => {
   t.like(defaultScoring.weights, {
     taints: 3,
     nodeAffinity: 2,

@@ -127,7 +127,7 @@ for (const one of cases) {
   });
 }
 
-test('a hint says for how many of the tasks it is enough', (t) => {
+test('a hint says how many of the tasks it would place', (t) => {
   const view = viewOf([nodeOf('a', { cpus: 4, taints: ['x=:NoSchedule'] })]);
   const [first, ...rest] = tasksOf(5, { cpus: 1 });
   t.truthy(first);

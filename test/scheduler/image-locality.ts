@@ -40,7 +40,7 @@ for (const [title, held, containers, expected] of cases)
     t.deepEqual(scores(held, containers), expected);
   });
 
-test('the formula with one container is that of older versions', (t) => {
+test('the formula with one container matches older versions', (t) => {
   t.is(imageScore((250 * mib) / 2, 1), 10);
   t.is(imageScore((340 * mib) / 2, 1), 15);
   t.is(imageScore((2010 * mib) / 2, 1), 100);

@@ -100,7 +100,7 @@ test('node selector and required terms must both hold', (t) => {
   t.true(asked('a', requiringNodes(nodeTerm('zone'))));
 });
 
-test('a field with two values is refused', (t) => {
+test('a field with two values is rejected', (t) => {
   const nodeAffinity = requiringNodes(nodeTerm('@metadata.name in n1,n2'));
   t.throws(() => validateNodeAffinity(nodeAffinity), { message: /must have exactly one value/ });
 });

@@ -339,7 +339,7 @@ test('the preemptor fits once its victims are gone, needs each of them, and noth
   t.true(nominatedCount > 50, String(nominatedCount));
 });
 
-test("trials with a node's sums and with the view have the same result", (t) => {
+test("trials with a node's totals and with the view have the same result", (t) => {
   let nominatedCount = 0;
   fc.assert(
     fc.property(world, ({ nodes, priority, cpus, allowed }) => {

@@ -26,9 +26,11 @@ test('only tasks that tolerate the pressure are placed, and none is evicted', (t
   t.is(evictionDeadline(node, [], 0).deadlineMs, Infinity);
 });
 
-test('the reason of a waiting task names the pressure, and how to end it', (t) => {
+test('the reason of a waiting task names the pressure, and how to relieve it', (t) => {
   const view = viewOf([pressed(nodeOf('n1'))]);
   const texts = hints(view, [taskOf('t1')], { nowMs: 0 }).flatMap(({ changes }) => changes);
-  t.true(texts.some(({ text }) => /^end the pressure on node n1: 0\.1 GB available$/.test(text)));
+  t.true(
+    texts.some(({ text }) => /^relieve the pressure on node n1: 0\.1 GB available$/.test(text)),
+  );
   t.true(texts.some(({ command }) => command.includes('node.tessera.io/memory-pressure')));
 });

@@ -1,4 +1,4 @@
-/** Tasks that need a permission of the node, or a recent agent, are placed where these exist. */
+/** Tasks that need a node permission or a recent agent are only placed on nodes that have it. */
 import test from 'ava';
 import {
   ContainerSpec,
@@ -44,7 +44,7 @@ test('a device is allowed by its path or its directory', (t) => {
   t.true(acceptsTask(node({ allowsPrivileged: true }), device('/dev/sda')));
 });
 
-test('the remedy names the option of tesserad', (t) => {
+test('the remedy names the tesserad flag', (t) => {
   const patient = { node: node({}), task: task({ isPrivileged: true }) };
   const [remedy] = remediesFor(refusal('privileges', ''), patient);
   t.regex(

@@ -118,8 +118,8 @@ for (const { name, tasks, pausesMin } of shapes)
     const meter = new Meter(sliceUnits);
     const sliced = inSlices(looks, placeInSlices(view(), tasks, { nowMs: 0, meter }));
     t.true(sliced.pauses >= pausesMin, `${sliced.pauses} pauses`);
-    // A slice is over when it is full: before that comes at most one piece that looks at every node, which asks
-    // each a few things.
+    // A slice ends when it is full. It can overrun by at most one step that visits every node and reads a few fields of
+    // each.
     t.true(sliced.looksMax <= 4 * (sliceUnits / nodeUnits + nodeCount), `${sliced.looksMax} looks`);
     const atOnce = place(view(), tasks, { nowMs: 0 });
     const shown = ({ placed, unplaced }: typeof atOnce): unknown => [

@@ -101,7 +101,7 @@ test('no node accepts a pending task, and its reasons cover every node', (t) => 
       const { unplaced } = place(view, tasks, { nowMs: 0 });
       const last = tasks[tasks.length - 1];
       for (const { task } of unplaced) {
-        // A task that was placed after this one was refused may have made room for it.
+        // A task that was placed after this one was rejected may have made room for it.
         if (task.serviceId !== last?.serviceId) continue;
         const { fitting, refused } = explain(view, task);
         t.deepEqual(fitting, []);
