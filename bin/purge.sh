@@ -21,7 +21,7 @@ stop_daemon() {
 remove_containers() {
   ctr() { command ctr --address "$socket" --namespace "$namespace" "$@"; }
   if [ ! -S "$socket" ] || ! ctr version >/dev/null 2>&1; then
-    note "containerd does not answer: images and container records in its namespace '$namespace' are left"
+    note "containerd is not responding: images and container records in its namespace '$namespace' were not removed"
     return
   fi
   for id in $(ctr tasks ls -q); do ctr tasks rm --force "$id" >/dev/null 2>&1 || :; done
@@ -34,7 +34,7 @@ remove_containers() {
   [ -z "$images" ] || ctr images rm --sync $images >/dev/null 2>&1 || :
   deleted images "$images"
   for id in $(ctr content ls -q); do ctr content rm "$id" >/dev/null 2>&1 || :; done
-  # Containers that a reboot has stopped leave empty directories.
+  # Containers stopped by a reboot leave empty directories.
   rmdir "/var/lib/containerd/io.containerd.runtime.v2.task/$namespace"/* 2>/dev/null || :
   rmdir "/run/containerd/runc/$namespace" "/run/containerd/io.containerd.runtime.v2.task/$namespace" \
     "/var/lib/containerd/io.containerd.runtime.v2.task/$namespace" 2>/dev/null || :
@@ -98,12 +98,12 @@ remove_rules() {
 
 remove_groups() {
   for top in /sys/fs/cgroup /sys/fs/cgroup/*; do
-    # Other programs may use the same parent group, so only containers are looked for: ID.main.
+    # Other programs may use the same parent group, so match only container groups (ID.main).
     for group in "$top${groups%/}"/?????????????????????????.* "$top/tessera-wireguard" \
       "$top/system.slice/tesserad.service"; do
       [ -d "$group" ] || continue
-      # Containers still run if containerd did not answer. 0 is a process of another PID namespace; for kill it means this
-      # process and its group.
+      # Containers are still running if containerd did not respond. PID 0 is a process in another PID namespace, and
+      # 'kill 0' would signal this script's own process group.
       find "$group" -name cgroup.procs -exec cat {} + | grep -vx 0 | xargs -r kill -KILL 2>/dev/null || :
       # A group is busy until its processes have exited.
       for _ in 1 2 3 4 5 6 7 8 9 10; do
@@ -116,7 +116,7 @@ remove_groups() {
   done
 }
 
-# To the values saved by /usr/lib/tessera/bin/save-sysctls.
+# Restores the values saved by /usr/lib/tessera/bin/save-sysctls.
 restore_sysctls() {
   [ -e "$run/sysctls" ] || return 0
   while read -r name value; do
@@ -137,8 +137,8 @@ remove_profile() {
   ! grep -qs '^tessera-default ' $profiles/profiles || printf tessera-default >$profiles/.remove || :
 }
 
-# remove_from DIRECTORY STANDARD NAMES...: everything in the standard directory, but only Tessera's files in one that the
-# administrator has chosen.
+# remove_from DIRECTORY STANDARD NAMES...: removes everything from the standard directory, but only Tessera's files
+# from a custom one.
 remove_from() {
   directory=$1 standard=$2 spared=
   shift 2

@@ -1,6 +1,6 @@
 /**
- * Loads the sources below node_modules, where Node.js itself loads no TypeScript: npm installs them from a Git
- * repository without a build, since for a global installation it would run the build's own installation globally, too.
+ * Loads the sources under node_modules, where Node.js refuses to load TypeScript. npm installs them from a Git
+ * repository without a build, because in a global install the build's own npm install would be global too.
  */
 import { readFileSync } from 'node:fs';
 import { registerHooks, stripTypeScriptTypes } from 'node:module';

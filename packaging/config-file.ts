@@ -23,5 +23,5 @@ export function configFile(): string {
     if (value === undefined) throw new Error(`packaging/config-file.ts: no example for ${name}`);
     return `\n# ${help}\n#${name}: ${value}\n`;
   });
-  return `# Options of tesserad. Commented out are the defaults, or an example where there is none.\n# After a change run 'systemctl reload tesserad'; its log names options that need a restart.\n${options.join('')}`;
+  return `# tesserad options. Commented-out lines show the default, or an example if there is none.\n# After a change, run 'systemctl reload tesserad'; its log lists the options that need a restart.\n${options.join('')}`;
 }

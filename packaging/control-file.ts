@@ -1,12 +1,12 @@
 /**
- * DEBIAN/control of the package. wireguard-tools is not among its Recommends: it would install a kernel on hosts that have
- * none of Debian's.
+ * The package's DEBIAN/control. wireguard-tools is not in Recommends: it would install a kernel on hosts that have no
+ * Debian kernel.
  */
 import { storeVersion } from '#manager';
 
 export type Architecture = 'amd64' | 'arm64';
 
-/** Programs that the agent runs (agent/host/problems/tools.ts, `tsctl doctor`), and libraries of Node.js. */
+/** Programs that the agent runs (agent/host/problems/tools.ts, `tsctl doctor`), and libraries that Node.js needs. */
 const depends = [
   'containerd',
   'runc | crun',
@@ -37,8 +37,8 @@ Recommends: ca-certificates
 Suggests: crun, wireguard-tools, wireguard-go
 Tessera-Store-Version: ${storeVersion}
 Description: container orchestrator for three to a few hundred hosts
- Managers replicate the state of a cluster, a scheduler places its tasks, and an
- agent on each host runs them with containerd. Has the commands of Docker Swarm.
+ Managers replicate the cluster state, a scheduler places tasks, and an
+ agent on each host runs them with containerd. The CLI follows Docker Swarm's.
  .
  This package contains the daemon tesserad, the command tsctl, and the Node.js
  that both run on.

@@ -1,4 +1,4 @@
-/** The `--help` texts of tsctl, for its man page. */
+/** The `--help` output of tsctl, for its man page. */
 import type { Command } from 'commander';
 import { buildProgram } from '#cli/build-program';
 import { commandTree } from '#cli/command-tree';

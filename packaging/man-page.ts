@@ -1,11 +1,11 @@
-/** Turns `--help` texts into the source of a man page (roff). */
+/** Converts `--help` output to man page source (roff). */
 
 export interface ManPage {
   readonly name: string;
   readonly section: number;
   readonly summary: string;
   readonly version: string;
-  /** Help of the program, then of its commands. */
+  /** Help for the program, then for its commands. */
   readonly texts: readonly { readonly name: string; readonly text: string }[];
   readonly files: Readonly<Record<string, string>>;
   readonly seeAlso: string;

@@ -46,7 +46,7 @@ function withDependencies(names: readonly string[], lock: Lock): readonly string
   return [...found];
 }
 
-/** Types, source maps, documentation, hidden files, programs, and nested packages, which have entries of their own. */
+/** Types, source maps, documentation, hidden files, programs, and nested packages, which have their own lock entries. */
 const notCopied = /\.(?:[cm]?ts|map|md)$|\/(?:\.[^/]*|bin|node_modules)$/;
 
 /** Copies the packages with their dependencies. */

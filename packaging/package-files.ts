@@ -27,7 +27,7 @@ export interface PackageOptions {
 }
 
 /** Loaded by tesserad for clusters with state in etcd; etcd3 cannot be bundled. */
-const packagesBeside = ['etcd3', '@grpc/grpc-js'];
+const unbundledPackages = ['etcd3', '@grpc/grpc-js'];
 const packaging = import.meta.dirname;
 
 export async function writePackageFiles(options: PackageOptions): Promise<void> {
@@ -56,7 +56,7 @@ export async function writePackageFiles(options: PackageOptions): Promise<void> 
     copy(join(project, 'bin', name), `${home}/bin/${name}`, 0o755);
     symlinkSync(`../lib/tessera/bin/${name}`, join(root, 'usr/bin', name));
   }
-  copyPackages(packagesBeside, project, join(root, home));
+  copyPackages(unbundledPackages, project, join(root, home));
 
   copy(join(packaging, 'tesserad.service'), 'usr/lib/systemd/system/tesserad.service');
   write('etc/tessera/tesserad.yaml', configFile());
@@ -73,7 +73,7 @@ export async function writePackageFiles(options: PackageOptions): Promise<void> 
   write('DEBIAN/conffiles', '/etc/tessera/tesserad.yaml\n');
   for (const name of ['postinst', 'prerm', 'postrm'])
     copy(join(packaging, name), `DEBIAN/${name}`, 0o755);
-  // dpkg runs it when the files of the package are deleted.
+  // Inlined, because dpkg runs postrm after the package's files are deleted.
   const purge = readFileSync(join(project, 'bin/purge.sh'), 'utf8');
   const script = readFileSync(join(packaging, 'postrm'), 'utf8');
   write(
@@ -104,7 +104,7 @@ export function tesseradPage(version: string): string {
     version,
     texts: [{ name: 'tesserad', text: helpText() }],
     files: {
-      '/etc/tessera/tesserad.yaml': 'options of the service',
+      '/etc/tessera/tesserad.yaml': 'daemon configuration',
       '/var/lib/tessera': 'state and volumes',
       '/run/tessera/tessera.sock': 'socket for tsctl',
     },

@@ -1,4 +1,4 @@
-# Sourced by the launcher $self beside it. Sets $node and $main to the files that the package has installed.
+# Sourced by the launcher $self in this directory. Sets $node and $main to the files installed by the package.
 node=${self%/bin/*}/node
 main=${self%/bin/*}/${self##*/}/main.js
 preload=

@@ -4,7 +4,7 @@ import { tsctlHelp } from '#packaging/help-texts';
 import { manPage } from '#packaging/man-page';
 import { tesseradPage, tsctlPage } from '#packaging/package-files';
 
-/** As a reader sees it. */
+/** The page as rendered for a reader. */
 const shown = (roff: string): string => roff.replaceAll(/\\f[BR]/g, '').replaceAll('\\-', '-');
 
 test('tsctl(1) has every command with all of its flags', async (t) => {
@@ -26,7 +26,7 @@ test('tesserad(8) has every option', (t) => {
   for (const { name, value } of documentedOptions) t.true(page.includes(`\n--${name} ${value}\n`));
 });
 
-test('text that roff would take for a request stays text', (t) => {
+test('text that roff would parse as a request is escaped', (t) => {
   const text = "Usage: x [FILE]\n\n.hidden files\n'quoted'\n\nExamples:\n  x 'a\\n'\n";
   const page = manPage({
     name: 'x',

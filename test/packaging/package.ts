@@ -69,7 +69,7 @@ test('the launchers of the package run its own Node and bundles', (t) => {
   }
 });
 
-test('packages that tesserad loads beside its bundle are complete', (t) => {
+test('the unbundled packages that tesserad loads are complete', (t) => {
   const script =
     "require('etcd3'); require('etcd3/lib/connection-pool.js'); require('@grpc/grpc-js')";
   const cwd = join(root, 'usr/lib/tessera');
@@ -101,7 +101,7 @@ test('systemd accepts the unit', (t) => {
 test('the scripts of the package are valid', (t) => {
   for (const name of ['postinst', 'prerm', 'postrm'])
     t.notThrows(() => run('sh', '-n', join(root, 'DEBIAN', name)));
-  // A purge runs it when the package's files are deleted.
+  // A purge runs it after the package's files are deleted.
   t.regex(
     readFileSync(join(root, 'DEBIAN/postrm'), 'utf8'),
     /^remove_all\(\) \{\n[^]*^ {2}remove_all$/m,

@@ -5,7 +5,7 @@ import test from 'ava';
 
 const purge = join(import.meta.dirname, '../../bin/purge.sh');
 
-/** Runs shell commands after the definitions of the purge. */
+/** Runs shell commands after loading the purge functions. */
 function inside(commands: string): string {
   const script = `
 mount -t tmpfs tmpfs /run; mount -t tmpfs tmpfs /var/cache; mount -t tmpfs tmpfs /var/lib
@@ -60,7 +60,7 @@ ls -A /var/lib`);
   );
 });
 
-test('other files in a chosen directory, and other groups below a shared cgroup, are kept', (t) => {
+test('other files in a custom directory, and other groups below a shared cgroup, are kept', (t) => {
   const output = inside(`
 data=/var/lib/shared run=/run
 container=/sys/fs/cgroup/shared/0123456789012345678901234.main
