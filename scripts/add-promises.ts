@@ -1,5 +1,5 @@
 /**
- * Adds new interfaces of the program to the lists of test/compatibility, from when on they must stay compatible. If the
+ * Adds the program's new interfaces to the lists in test/compatibility; once listed, they must stay compatible. If the
  * program violates existing entries, these are printed and nothing is written.
  */
 import { compare, promise, subjects } from '../test/_support/compatibility/subjects.ts';

@@ -24,16 +24,16 @@ const closing: readonly (readonly [RegExp, 'passed' | 'failed'])[] = [
 /** ava prints the details of failed tests between two of these lines, with the counts after the second. */
 const ruler = /^ {2}─$/u;
 
-/** Lines kept of each failed test, so that a long difference does not hide the next failure. */
+/** Lines kept for each failed test, so that a long diff does not hide the next failure. */
 const detailsMax = 20;
 
 export class AvaOutput {
   readonly #counts = { passed: 0, failed: 0 };
   readonly #failures: string[] = [];
   readonly #details: string[] = [];
-  #isWhole = false;
+  #isComplete = false;
   #isAfterRuler = false;
-  /** Lines kept of the current failed test. */
+  /** Lines kept for the current failed test. */
   #kept = 0;
 
   /** The titles of failed tests. */
@@ -41,7 +41,7 @@ export class AvaOutput {
     return this.#failures;
   }
 
-  /** What ava prints about failed tests: of each the first lines that are not empty. */
+  /** The first non-empty lines that ava prints about each failed test. */
   get details(): readonly string[] {
     return this.#details;
   }
@@ -52,7 +52,7 @@ export class AvaOutput {
       const count = pattern.exec(line)?.[1];
       if (count === undefined) continue;
       if (kind === 'failed') this.#counts.failed += Number(count);
-      this.#isWhole = true;
+      this.#isComplete = true;
       return false;
     }
     if (ruler.test(line)) this.#isAfterRuler = true;
@@ -64,7 +64,7 @@ export class AvaOutput {
   }
 
   #keep(line: string): void {
-    // Its title starts the part of each failed test.
+    // The section for each failed test starts with its title.
     const start = `[fail]: ${line.trim()} `;
     if (this.#failures.some((failure) => `${failure} `.startsWith(start))) this.#kept = 0;
     if (this.#kept++ < detailsMax) this.#details.push(line);
@@ -73,7 +73,7 @@ export class AvaOutput {
   /** `code`: the exit code. A run that was aborted, or found no tests, counts as one failure. */
   end(code: number): TestCounts {
     const { passed, failed } = this.#counts;
-    const isBroken = !this.#isWhole || (code !== 0 && failed === 0);
+    const isBroken = !this.#isComplete || (code !== 0 && failed === 0);
     return { passed, failed: failed + (isBroken ? 1 : 0) };
   }
 }

@@ -1,6 +1,6 @@
 /**
  * `make deb`: builds build/tessera_VERSION_ARCH.deb for amd64 and arm64. Usage: build-deb.ts [ARCH...]. Node.js for
- * the architecture of another machine is downloaded from the npm registry.
+ * other architectures is downloaded from the npm registry.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,7 +51,7 @@ async function nodeFolder(name: string): Promise<string> {
   const [packed] = JSON.parse(output) as readonly PackedPackage[];
   const locked = lock.packages[`node_modules/${name}`]?.integrity;
   if (packed === undefined || packed.integrity !== locked)
-    throw new Error(`${name} ${release} is not the package of package-lock.json`);
+    throw new Error(`${name} ${release} does not match the integrity hash in package-lock.json`);
   const archive = join(folder, packed.filename);
   await must(['tar', '-xzf', archive, '-C', folder, 'package/bin/node', 'package/LICENSE']);
   rmSync(archive);
@@ -82,7 +82,7 @@ async function buildPackage(architecture: Architecture): Promise<void> {
 }
 
 requireNode();
-// Everyone may read what the package installs.
+// Installed files must be world-readable.
 process.umask(0o022);
 await must([node, 'scripts/build.ts']);
 const wanted = process.argv.slice(2);

@@ -1,5 +1,5 @@
 /**
- * The version of a build: that of package.json, then the number of commits and the short id of the last one, such as
+ * The build version: the package.json version, then the commit count and the short hash of the last commit, e.g.
  * 0.1.0+743.gabc1234. dpkg sorts it after 0.1.0 and before builds of later commits.
  */
 import { execFileSync } from 'node:child_process';
@@ -12,11 +12,11 @@ const git = (folder: string, ...args: readonly string[]): string =>
     stdio: ['ignore', 'pipe', 'ignore'],
   }).trim();
 
-/** Only the version of package.json without git, or in a shallow clone, which cannot count commits. */
+/** Returns only the package.json version without git, or in a shallow clone, where commits cannot be counted. */
 export function buildVersion(folder: string): string {
   const manifest = readFileSync(join(folder, 'package.json'), 'utf8');
   const { version } = JSON.parse(manifest) as { readonly version: string };
-  // Without this check, git would take the repository around an unpacked archive.
+  // Without this check, git would use a repository that encloses an unpacked archive.
   if (!existsSync(join(folder, '.git'))) return version;
   try {
     if (git(folder, 'rev-parse', '--is-shallow-repository') === 'true') return version;

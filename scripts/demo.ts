@@ -5,7 +5,7 @@
 import { must, node, project, requireNode, secondsSince } from './steps.ts';
 
 const lab = 'demo';
-// So that the demo uses its own lab, even if the current context changes meanwhile.
+// So that the demo uses its own lab, even if the current context changes in the meantime.
 process.env['TESSERA_CONTEXT'] = `lab-${lab}`;
 const tsctl = `${project}/bin/tsctl`;
 const shape = [
@@ -34,8 +34,8 @@ async function json<T>(...args: readonly string[]): Promise<T> {
   return JSON.parse(await must([tsctl, ...args, '--format', 'json'])) as T;
 }
 
-/** Fetches the response of the replica; retries, since the published port may need a moment. */
-async function answerOf(address: string): Promise<string> {
+/** Fetches the replica's response; retries, since the published port may need a moment. */
+async function fetchResponse(address: string): Promise<string> {
   const endAt = performance.now() + 10_000;
   for (;;) {
     try {
@@ -68,7 +68,7 @@ async function demo(): Promise<void> {
   for (const { nodeId } of tasks) {
     const found = nodes.get(nodeId ?? '');
     const address = found?.status.address.replace(/:\d+$/, '') ?? '';
-    const answer = await answerOf(address);
+    const answer = await fetchResponse(address);
     answers.push(answer);
     console.log(`${found?.description.hostname} http://${address}:8080/ -> ${answer}`);
   }

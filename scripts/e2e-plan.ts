@@ -5,7 +5,7 @@
 import { basename } from 'node:path';
 
 /**
- * Files that run alone: those that measure times, check that no request is lost during failures, or use all CPUs.
+ * Files that run alone: those that measure timing, check that no request is lost during failures, or use all CPUs.
  */
 export const alone: readonly string[] = [
   'linearizability',
@@ -36,17 +36,17 @@ const longest: readonly string[] = [
 
 const nameOf = (path: string): string => basename(path, '.ts');
 
-function place(path: string): number {
+function rank(path: string): number {
   const at = longest.indexOf(nameOf(path));
   return at === -1 ? longest.length : at;
 }
 
 /** For ava's `sortTestFiles`. */
 export const byPlan = (a: string, b: string): number =>
-  place(a) - place(b) || nameOf(a).localeCompare(nameOf(b));
+  rank(a) - rank(b) || nameOf(a).localeCompare(nameOf(b));
 
 export interface E2ePlan {
-  readonly beside: readonly string[];
+  readonly parallel: readonly string[];
   readonly alone: readonly string[];
 }
 
@@ -57,5 +57,5 @@ export function planE2e(files: readonly string[]): E2ePlan {
   if (gone.length > 0)
     throw new Error(`scripts/e2e-plan.ts names missing files: ${gone.join(', ')}`);
   const isAlone = (file: string): boolean => alone.includes(nameOf(file));
-  return { beside: files.filter((file) => !isAlone(file)), alone: files.filter(isAlone) };
+  return { parallel: files.filter((file) => !isAlone(file)), alone: files.filter(isAlone) };
 }

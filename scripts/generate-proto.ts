@@ -30,7 +30,7 @@ function protoFiles(folder: string): string[] {
 function generate(source: string, keepsUnknown: boolean): string {
   const files = protoFiles(join(root, source));
   const parsed = new protobuf.Root();
-  // Imports are written from proto/; everything imported is in the list already.
+  // Import paths are relative to proto/; every imported file is already in the list.
   for (const file of files) protobuf.parse(readFileSync(file, 'utf8'), parsed);
   parsed.resolveAll();
   return printNamespace(parsed, keepsUnknown);

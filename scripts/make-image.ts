@@ -1,5 +1,5 @@
 /**
- * Makes `build/busybox.tar`, an OCI archive of Debian's busybox-static under the names busybox:latest
+ * Builds `build/busybox.tar`, an OCI archive of Debian's busybox-static under the names busybox:latest
  * and web:latest. Usage: make-image.ts [OUTPUT [NAME...]].
  */
 import { mkdirSync, writeFileSync } from 'node:fs';

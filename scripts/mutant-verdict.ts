@@ -19,7 +19,7 @@ export function verdictOf(suite: Suite, result: RunResult): Verdict {
   return suite.kind === 'sim' ? ofSimulation(result) : ofTests(result);
 }
 
-/** The output of `test/sim/run.ts`, which ends with 127, 128 or 129 when a seed fails. */
+/** The output of `test/sim/run.ts`, which exits with 127, 128 or 129 when a seed fails. */
 function ofSimulation({ code, output }: RunResult): Verdict {
   if (code === 0) return / seeds passed,/.test(output) ? { kind: 'green' } : broken(output);
   const failed = /^\S+: seed (\d+) failed \((\w+)\): (.*)$/m.exec(output);
@@ -36,7 +36,7 @@ function ofSimulation({ code, output }: RunResult): Verdict {
 function ofTests({ code, output }: RunResult): Verdict {
   const passed = Number(/^# pass (\d+)$/m.exec(output)?.[1] ?? 0);
   if (code === 0) return passed > 0 ? { kind: 'green' } : broken(output);
-  // If one test crashed, the other failures may have the same cause: property tests hide theirs.
+  // If one test crashed, the other failures may have the same cause: property tests hide their errors.
   if (crash.test(output)) return broken(output);
   const blocks = output.matchAll(/^not ok \d+ - (.*)\n(?:#.*\n|\n)* {2}---$/gm);
   for (const [, title = ''] of blocks) {

@@ -1,6 +1,6 @@
 /**
- * `make npm`: the packages tessera and raft-ts as archives in build/, for `npm install`. Both hold compiled JavaScript,
- * which starts faster than the sources that `npm pack` takes. Usage: pack-npm.ts [DIRECTORY]
+ * `make npm`: the packages tessera and raft-ts as archives in build/, for `npm install`. Both contain compiled JavaScript,
+ * which starts faster than the sources that `npm pack` would ship. Usage: pack-npm.ts [DIRECTORY]
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,21 +18,21 @@ function pack(folder: string): void {
   });
 }
 
-type Description = Readonly<Record<string, unknown>>;
+type Manifest = Readonly<Record<string, unknown>>;
 
-const readDescription = (folder: string): Description =>
-  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Description;
+const readManifest = (folder: string): Manifest =>
+  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 
 /** With the bundles the package needs no sources. */
 const programFiles = ['bin', 'build/tsctl', 'build/tesserad', 'CHANGELOG.md'];
 
-/** Copies what the package tessera holds, with the version of the build in its package.json. */
+/** Copies the contents of the tessera package, with the build version in its package.json. */
 function copyProgram(folder: string): void {
   execFileSync(node, [join(project, 'scripts/build.ts')], { stdio: 'inherit' });
-  const description = readDescription(project);
+  const manifest = readManifest(project);
   for (const file of [...programFiles, 'README.md', 'LICENSE'])
     cpSync(join(project, file), join(folder, file), { recursive: true });
-  const own = { ...description, version, files: programFiles, scripts: undefined };
+  const own = { ...manifest, version, files: programFiles, scripts: undefined };
   writeFileSync(join(folder, 'package.json'), JSON.stringify(own, undefined, 2));
 }
 
@@ -42,7 +42,7 @@ const compiled = (file: string): Readonly<Record<string, string>> => ({
   default: file.replace(/\.ts$/, '.js'),
 });
 
-/** Compiles raft-ts into `folder`, with a package.json that names the results. */
+/** Compiles raft-ts into `folder`, with a package.json that points to the compiled files. */
 function compileRaft(folder: string): void {
   const source = join(project, 'raft');
   const settings = {
@@ -67,7 +67,7 @@ function compileRaft(folder: string): void {
   writeFileSync(
     join(folder, 'package.json'),
     JSON.stringify({
-      ...readDescription(source),
+      ...readManifest(source),
       version,
       exports: {
         '.': compiled('./index.ts'),

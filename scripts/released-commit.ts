@@ -5,10 +5,10 @@ export const releasedCommit = 'f656e12d9a1a4d80849485dabc791d08c67beb6b';
 
 const fetchDeadlineMs = 60_000;
 
-/** Also for a checkout that belongs to another user. */
+/** Also works in a checkout owned by another user. */
 export const git = ['git', '-c', 'safe.directory=*', '-C', project] as const;
 
-/** Why the commit is missing, as in a source archive; undefined if it is there. A shallow clone fetches it. */
+/** Why the commit is missing, e.g. in a source archive; undefined if it exists. A shallow clone fetches it. */
 export async function whyNoReleasedCommit(): Promise<string | undefined> {
   const isKnown = async (): Promise<boolean> =>
     (await run([...git, 'cat-file', '-e', `${releasedCommit}^{tree}`])).code === 0;

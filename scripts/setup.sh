@@ -44,13 +44,13 @@ missing() {
   # For Node.
   /sbin/ldconfig -p | grep -Fq libatomic.so.1 || echo libatomic1
   [ -n "$to_test" ] || return 0
-  # The demo's image needs a statically linked busybox, and that of a chart a web page in Python.
+  # The demo's image needs a statically linked busybox, and the counter chart's image needs Flask and the Redis client.
   for package in busybox-static python3-flask python3-redis; do
     dpkg -s "$package" >/dev/null 2>&1 || echo "$package"
   done
 }
 
-# Services that start with the system.
+# Services that start at boot.
 enabled() {
   systemctl --root=/ list-unit-files --state=enabled --type=service,socket --no-legend 2>/dev/null |
     cut -d' ' -f1
@@ -93,7 +93,7 @@ else
   rm -f "$log"
   unguard
   made_guard=
-  # Nor are they started with the system.
+  # Do not start them at boot either.
   for unit in $(enabled); do
     echo "$before" | grep -Fqx "$unit" || systemctl --root=/ disable "$unit" >/dev/null 2>&1 || :
   done

@@ -1,4 +1,4 @@
-/** Ends a program that has stopped printing, so that hanging tests are found within minutes. */
+/** Terminates a program that has stopped printing, so that hanging tests are found within minutes. */
 import type { ChildProcess } from 'node:child_process';
 
 export interface SilenceLimits {
@@ -21,8 +21,8 @@ export class SilenceWatch {
     child.once('exit', () => clearTimeout(this.#timer));
   }
 
-  /** Call this for every output of the program. */
-  heard(): void {
+  /** Call this whenever the program prints something. */
+  onOutput(): void {
     if (this.#isInterrupted || this.#child.exitCode !== null) return;
     this.#timer.refresh();
   }

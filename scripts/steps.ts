@@ -1,4 +1,4 @@
-/** Helpers for scripts: running programs with the pinned Node, their output and time. */
+/** Helpers for scripts: run programs with the pinned Node, capture their output and time them. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { SilenceWatch } from './silence.ts';
@@ -33,7 +33,7 @@ export interface RunOptions {
   readonly cwd?: string;
   /** Kill the program after this time. Default: never. */
   readonly timeoutMs?: number;
-  /** End the program when it prints nothing for a while. Default: never. */
+  /** Terminate the program when it prints nothing for a while. Default: never. */
   readonly silence?: SilenceLimits;
 }
 
@@ -54,7 +54,7 @@ export function run(argv: readonly string[], options: RunOptions = {}): Promise<
       let rest = '';
       stream.setEncoding('utf8');
       stream.on('data', (text: string) => {
-        silence?.heard();
+        silence?.onOutput();
         chunks.push(text);
         const lines = (rest + text).split('\n');
         rest = lines.pop() ?? '';
@@ -72,7 +72,7 @@ export function run(argv: readonly string[], options: RunOptions = {}): Promise<
 export const secondsSince = (startedAt: number): string =>
   `${((performance.now() - startedAt) / 1000).toFixed(1)} s`;
 
-/** Resolves to the output; throws with the end of it if the exit code is not 0. */
+/** Resolves to the output; throws with its tail if the exit code is not 0. */
 export async function must(argv: readonly string[], options: RunOptions = {}): Promise<string> {
   const { code, output } = await run(argv, options);
   if (code === 0) return output;

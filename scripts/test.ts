@@ -16,12 +16,12 @@ import { node, project, requireNode, run, secondsSince, tool } from './steps.ts'
 const details: string[] = [];
 const failures: string[] = [];
 
-/** Seeds per simulation, other ones than in its tests; `make sim` runs more. */
+/** Seeds per simulation, different from those in its tests; `make sim` runs more. */
 const simSeeds = ['--seed', '201', '--seeds', '10'];
 
 /**
- * The simulation has its own clock, so it can run beside the end-to-end tests, which wait most of the time. In a session of its own,
- * because the kernel divides processors among sessions first; it ends with this process.
+ * The simulation has its own clock, so it can run alongside the end-to-end tests, which mostly wait. It runs in its own
+ * session, because the kernel divides CPU time among sessions first, and exits with this process.
  */
 const lowPriority = [
   ...['setpriv', '--pdeathsig', 'TERM', 'setsid', 'sh', '-c'],
@@ -75,7 +75,7 @@ async function simulation(): Promise<TestCounts> {
       if (/ seeds passed/.test(line)) passed++;
     },
   });
-  // Each seed needs one processor: beside the tests, so that none is idle at the end.
+  // Each seed needs one CPU. Run them alongside the tests, so that no CPU is idle at the end.
   const [tests, { code, output }] = await Promise.all([
     ava('sim', ['test/sim/*.ts'], lowPriority),
     seeds,
@@ -84,7 +84,7 @@ async function simulation(): Promise<TestCounts> {
   return { passed: tests.passed + passed, failed: tests.failed + (isOk ? 0 : 1) };
 }
 
-/** `background`: what runs at the same time; tests that measure times wait for it. */
+/** `background`: work that runs concurrently; timing-sensitive tests wait for it to finish. */
 async function realHosts(background: Promise<void>): Promise<TestCounts> {
   if (process.getuid?.() !== 0) {
     console.log("e2e: requires root: run 'make test' as root");
@@ -99,9 +99,9 @@ async function realHosts(background: Promise<void>): Promise<TestCounts> {
   }
   const folder = 'test/e2e';
   const files = readdirSync(join(project, folder)).filter((name) => name.endsWith('.ts'));
-  const { beside, alone } = planE2e(files.map((name) => `${folder}/${name}`));
+  const { parallel, alone } = planE2e(files.map((name) => `${folder}/${name}`));
   const config = ['--config', 'e2e.config.js'];
-  const together = await ava('e2e', [...config, '--concurrency', '3', ...beside]);
+  const together = await ava('e2e', [...config, '--concurrency', '3', ...parallel]);
   await background;
   const missing = await whyNoReleasedCommit();
   if (missing !== undefined) console.log(`e2e: upgrade.ts: left out: ${missing}`);
@@ -112,7 +112,7 @@ async function realHosts(background: Promise<void>): Promise<TestCounts> {
 
 const parts: Readonly<Record<string, (background: Promise<void>) => Promise<TestCounts>>> = {
   check: checks,
-  // One file more than there are processors, since some wait.
+  // One more file than there are CPUs, since some tests mostly wait.
   unit: () => ava('unit', ['--concurrency', unitFiles, 'test/**/*.ts', '!test/sim/**']),
   sim: simulation,
   e2e: realHosts,
@@ -137,14 +137,14 @@ if (unknown !== undefined) {
   process.exit(2);
 }
 const names = given.length > 0 ? given : Object.keys(parts);
-const isBeside = names.includes('sim') && names.includes('e2e');
+const isParallel = names.includes('sim') && names.includes('e2e');
 const startedAt = performance.now();
 for (const name of names) {
-  if (name === 'e2e' && isBeside) {
+  if (name === 'e2e' && isParallel) {
     const simulations = runPart('sim');
     await runPart(name, simulations);
     await simulations;
-  } else if (name !== 'sim' || !isBeside) await runPart(name);
+  } else if (name !== 'sim' || !isParallel) await runPart(name);
 }
 console.log(`test: finished in ${secondsSince(startedAt)}`);
 for (const line of details) console.log(line);

@@ -1,6 +1,6 @@
 /**
  * Reads all Compose files in a folder, such as a clone of a public repository, and prints how many reach the normal form
- * and how many can be deployed, and what the others lack. By hand: `node scripts/try-compose-files.ts FOLDER`.
+ * and how many can be deployed, and what the others lack. Usage: `node scripts/try-compose-files.ts FOLDER`.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -13,12 +13,12 @@ import { projectFiles } from '#cli/compose/load/project-files-io';
 
 const { signal } = new AbortController();
 const disk = projectFiles(signal);
-/** Repositories leave out files with variables. */
+/** Repositories usually omit env files, so missing ones are read as empty. */
 const port: ProjectFiles = {
   read: async (path) => (await disk.read(path)) ?? (/env[^/]*$/.test(path) ? '' : undefined),
 };
 
-/** For variables without a default, which belong into a `.env` file. */
+/** Placeholder values for variables without a default, which belong in a `.env` file. */
 function variablesOf(text: string): Readonly<Record<string, string>> {
   const names = [...text.matchAll(/\$(?:(\w+)|\{(\w+)(?::?\?[^}]*)?\})(:\/)?/g)].map(
     ([, plain = '', braced = plain, isFolder]) =>
@@ -51,7 +51,7 @@ async function judge(path: string, text: string): Promise<Verdict> {
   return { isNormal, remarks };
 }
 
-/** Without the place and names, so that remarks of one kind are equal. */
+/** Strips locations and names, so that remarks of the same kind compare equal. */
 const kindOf = (remark: string): string =>
   remark
     .replace('tsctl: warning: ', '')

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Tries the Debian package as its users do, on three Debian hosts with systemd: install, 'tsctl init' and 'join', a service,
-# a reboot of all hosts, and a purge, after which the files of the first host are compared with those before. As root, with
+# Tests the Debian package as a user would, on three Debian hosts with systemd: install, 'tsctl init' and 'join', a service,
+# a reboot of all hosts, and a purge, after which the first host is compared with its initial state. Needs root and
 # debootstrap: scripts/try-package.sh [PACKAGE]
 # Each host is a Debian root in /var/tmp/tessera-package, started in the namespaces of a lab host.
 set -eu
@@ -33,7 +33,7 @@ wait_for() {
   return 1
 }
 
-# The first process of a Debian host. /dev is a new file system, so that systemd leaves that of this machine alone.
+# The first process of a Debian host. /dev is a new file system, so that systemd leaves this machine's alone.
 cat >"$work/init" <<'END'
 set -eu
 root=$1
@@ -66,18 +66,18 @@ boot() {
   wait_for pgrep -o -f "^unshare .*init $work/$1$"
   sleep 1
   child_of "$(pgrep -o -f "^unshare .*init $work/$1$")" >"$work/$1.pid"
-  # Degraded: some units of Debian need hardware.
+  # Degraded: some Debian units need hardware.
   wait_for on "$1" sh -c 'systemctl is-system-running | grep -E "running|degraded"'
 }
 
-# Kernel settings that a reboot would reset: those of the network belong to the lab's host.
+# Resets the network sysctls as a reboot would; they belong to the lab host and so survive it.
 reset_settings() {
   nsenter --target "$(lab_host "$1")" --all sh -c '
     echo 0 >/proc/sys/net/ipv6/conf/all/forwarding
     echo 1 >/proc/sys/net/ipv6/conf/all/accept_ra'
 }
 
-# Stops tesserad of the lab's host $1: Debian's takes its place.
+# Stops tesserad on lab host $1; the packaged one replaces it.
 clear_host() {
   nsenter --target "$(lab_host "$1")" --all sh -c '
     daemon=$(cat /run/lab/tesserad.pid)
@@ -85,7 +85,7 @@ clear_host() {
 }
 
 # What the package could leave on host $1: files, rules, links, mounts, control groups and kernel settings. Not listed are
-# the records of containerd, the empty folder /run/netns, and the files of root's tsctl.
+# containerd's records, the empty folder /run/netns, and root's tsctl files.
 list_state() {
   on "$1" sh -c '
     find / -xdev \( -path /proc -o -path /sys -o -path /var/log -o -path /var/lib/apt -o -path /var/cache \
@@ -149,7 +149,7 @@ for n in $hosts; do on "$n" systemctl reboot || :; done
 is_off() { ! kill -0 "$(cat "$work/$1.pid")"; }
 for n in $hosts; do
   wait_for is_off "$n"
-  # It repeats the signal of the reboot, which may be ignored here.
+  # unshare re-raises the reboot signal, which may be ignored here.
   pkill -KILL -f "^unshare .*init $work/$n$" || :
 done
 for n in $hosts; do

@@ -48,7 +48,7 @@ test('the details of failures are kept, without the counts', (t) => {
   t.deepEqual(output.details, ['  a', '  Error: why']);
 });
 
-test('of each failed test, only the first lines are kept', (t) => {
+test('only the first lines of each failed test are kept', (t) => {
   const output = new AvaOutput();
   const difference = Array.from({ length: 100 }, (_, i) => `    + ${i}`);
   const failed = ['  ✘ [fail]: a › b Error thrown in test', '  ✘ [fail]: c', '  ─', ''];

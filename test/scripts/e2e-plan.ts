@@ -9,7 +9,7 @@ const files = readdirSync(join(import.meta.dirname, '../e2e'))
 
 test('every file of test/e2e runs exactly once', (t) => {
   const plan = planE2e(files);
-  t.deepEqual([...plan.beside, ...plan.alone].toSorted(), files.toSorted());
+  t.deepEqual([...plan.parallel, ...plan.alone].toSorted(), files.toSorted());
   t.is(plan.alone.length, alone.length);
 });
 

@@ -1,4 +1,4 @@
-/** The npm packages work outside a checkout, unpacked below node_modules as npm does it. */
+/** The npm packages work outside a checkout, unpacked under node_modules as npm does. */
 import test from 'ava';
 import { mkdir, mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
