@@ -25,7 +25,7 @@ const read = (file: string): string => {
   return text;
 };
 
-/** Modules that each module may import. `raft` is published as a package of its own. */
+/** Modules that each module may import. `raft` is published as a separate package. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   lib: [],
   proto: ['lib'],

@@ -23,7 +23,7 @@ export function expression(text: string): Expression {
   return Expression.create({ key: first, operator, values: list.split(',') });
 }
 
-/** Texts with the prefix "@" select fields. */
+/** Strings with the prefix "@" select fields. */
 export function nodeTerm(...texts: readonly string[]): NodeTerm {
   const isField = (text: string): boolean => text.startsWith('@');
   return NodeTerm.create({
@@ -41,7 +41,7 @@ export function preferringNodes(...pairs: readonly (readonly [number, NodeTerm])
   return NodeAffinity.create({ preferred });
 }
 
-/** Labels such as "app=web", and expressions; without texts all tasks are selected. */
+/** Labels such as "app=web", and expressions; without any, all tasks are selected. */
 export function taskSelector(...texts: readonly string[]): TaskSelector {
   const isPair = (text: string): boolean => text.includes('=');
   return TaskSelector.create({

@@ -65,14 +65,14 @@ export class FakeManager implements ManagerClient {
   readonly statuses = new Map<string, TaskStatus>();
   /** All received states in order, by task. */
   readonly states = new Map<string, number[]>();
-  /** The full set of the next session. */
+  /** The full task set for the next session. */
   readonly tasks = new Map<string, Task>();
   readonly batches: wire.StatusBatch[] = [];
-  /** The sequences of NetworksApplied. */
+  /** Sequence numbers of the received NetworksApplied messages. */
   readonly networksApplied: number[] = [];
-  /** Secrets and configs of the next session. */
+  /** Secrets and configs for the next session. */
   readonly payloads = new Map<string, wire.Payload>();
-  /** The full set of networks of the next session; none = no message. */
+  /** The full set of networks for the next session; none = no message. */
   networks: wire.NetworkChanges | undefined;
   heartbeats = 0;
   goodbyes = 0;
@@ -123,7 +123,7 @@ export class FakeManager implements ManagerClient {
     throw new ClusterError('UNIMPLEMENTED', 'not part of this test');
   }
 
-  /** Ends the session, as a crash of the manager does. */
+  /** Ends the session, as a manager crash does. */
   disconnect(error: unknown = new ClusterError('UNAVAILABLE', 'connection reset')): void {
     const session = this.#session;
     this.#session = undefined;
@@ -229,7 +229,7 @@ export class FakeManager implements ManagerClient {
   }
 }
 
-/** Records network changes; applies them at once, or when the test resolves them. */
+/** Records network changes; applies them immediately, or when the test resolves them. */
 export class GatedConsumer implements NetworkConsumer {
   readonly name = 'gated';
   readonly changes: ViewChanges[] = [];
@@ -325,7 +325,7 @@ export class AgentWorld {
     return this.clock.until(condition, withinMs, what);
   }
 
-  /** Waits until the manager has this state of the task. */
+  /** Waits until the manager sees the task in this state. */
   reaches(taskId: string, state: wire.TaskState, withinMs?: number): Promise<void> {
     const name = wire.TaskStateNames[state] ?? String(state);
     const isReached = (): boolean => this.manager.statuses.get(taskId)?.state === state;

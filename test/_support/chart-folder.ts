@@ -1,10 +1,10 @@
-/** Creates the folder of a chart from texts by path, removed after the test. */
+/** Creates a chart folder from file contents by path; it is removed after the test. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 
-/** `top` is deleted; the chart is in it, under its name. */
+/** `top` is the folder that gets deleted; the chart is in a subfolder named after it. */
 export function chartFolder(
   t: ExecutionContext,
   name: string,

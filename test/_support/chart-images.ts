@@ -1,4 +1,4 @@
-/** Images for the charts in `charts/`, by the names that their values have by default. */
+/** Images for the charts in `charts/`, under the default image names from their values. */
 import { readFileSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { ociArchive } from '../../scripts/image-archive.ts';

@@ -1,5 +1,5 @@
 /** Single values, lists and maps in Compose files. */
-/** Attributes of a service as written, and as the normal form has them. */
+/** Attributes of a service as written, and in normal form. */
 export type ComposeExample = readonly [written: string, normal: Readonly<Record<string, unknown>>];
 
 export const valueExamples: readonly ComposeExample[] = [

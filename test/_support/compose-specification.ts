@@ -1,4 +1,4 @@
-/** The attributes of today's Compose specification. Structures inside lists and maps have the path of these. */
+/** The attributes of the current Compose specification. Structures inside a list or map use its path. */
 export const specifiedAttributes: Readonly<Record<string, string>> = {
   '': 'configs include models name networks secrets services version volumes',
   configs: 'content environment external file labels name template_driver',

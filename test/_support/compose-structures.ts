@@ -2,7 +2,7 @@
 import type { ComposeExample } from './compose-examples.ts';
 
 export const structureExamples: readonly ComposeExample[] = [
-  // What services use.
+  // Resources that services use.
   [
     'ports: [3000, "80:8080/UDP", "[::1]:9000-9001:90-91"]',
     {
@@ -154,7 +154,7 @@ export const structureExamples: readonly ComposeExample[] = [
   ],
   ['networks: []', { networks: { default: null } }],
   ['network_mode: host', { network_mode: 'host', networks: undefined }],
-  // Order.
+  // Start order.
   ['depends_on: [db]', { depends_on: { db: { condition: 'service_started', required: true } } }],
   [
     'depends_on: {db: {condition: service_healthy, restart: true, required: false}}',
@@ -430,6 +430,6 @@ pre_stop: [{command: ./drain, user: a, privileged: true, working_dir: /, environ
   ['label_file: a.env\nlabels: {A: own}', { labels: { A: 'own' } }],
   ['extends: db', { build: { context: '/project', dockerfile: 'Dockerfile' } }],
   ['image: app', {}],
-  // Users' own.
+  // User extensions.
   ['x-b: {c: [1, null], a: true}\nx-a: 1', { 'x-a': 1, 'x-b': { a: true, c: [1, null] } }],
 ];

@@ -47,7 +47,7 @@ export function plain(node: ComposeNode | undefined): unknown {
   return Object.fromEntries([...node.entries].map(([name, value]) => [name, plain(value)]));
 }
 
-/** The value at `path`, as in `services.web.ports`. */
+/** The value at `path`, e.g. `services.web.ports`. */
 export function valueAt({ root }: Pick<LoadedProject, 'root'>, path: string): unknown {
   return path
     .split('.')

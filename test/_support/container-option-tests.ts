@@ -121,7 +121,7 @@ export function containerOptionTests(
     t.true(Number(devices) > plain, `${devices} devices, ${plain} without`);
   });
 
-  test('the limit of memory plus swap is twice the memory, or that of --memory-swap', async (t) => {
+  test('the memory plus swap limit is twice the memory limit, or --memory-swap', async (t) => {
     const limits = Resources.create({ memoryBytes: 32 << 20 });
     const script =
       'cat /sys/fs/cgroup/memory/memory.memsw.limit_in_bytes /sys/fs/cgroup/memory.swap.max 2>/dev/null';

@@ -1,6 +1,6 @@
 /**
  * Lines of a shell script, run as root in a private mount namespace: if cgroup v1 and v2 are both mounted, only v1 remains
- * visible, as on hosts of a lab. crun refuses to work with both. The folder of v2 must not exist either, but removing it here
+ * visible, as on lab hosts. crun refuses to work with both. The v2 folder must not exist either, but removing it here
  * would unmount it everywhere.
  */
 export const hideCgroup2 = `

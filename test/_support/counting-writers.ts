@@ -1,5 +1,5 @@
 /**
- * Writers that each count up a label of an object of their own: every read shows whether the last acknowledged write is
+ * Writers that each increment a label on their own object: every read shows whether the last acknowledged write is
  * still there.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -20,13 +20,13 @@ import { specOf } from './linearizability/control-client.ts';
 import type { ManagerApi } from './manager-api.ts';
 
 const label = 'value';
-/** Between two writes of a writer: the hosts need the CPUs for other things. */
+/** Pause between a writer's writes: the hosts need the CPUs for other things. */
 const pauseMs = 20;
 
 /** Codes of calls that failed without effect, and of those with an unknown outcome. */
 const harmless = [
   ...['NOT_LEADER', 'NO_LEADER', 'UNAVAILABLE', 'LIMIT_EXCEEDED', 'STALE_VERSION'],
-  // From f656e12 while it starts.
+  // Returned by the released version (f656e12) during startup.
   'NOT_IN_CLUSTER',
 ];
 const open = ['OUTCOME_UNKNOWN', 'DEADLINE_EXCEEDED', 'CANCELLED'];
@@ -40,7 +40,7 @@ type Read = (line: ManagerApi) => Promise<readonly [value: number, version: numb
 interface Target {
   readonly name: string;
   readonly read: Read;
-  /** `version`: of the object that is changed, undefined to create it. */
+  /** `version`: the version of the object to update, or undefined to create it. */
   readonly write: (
     line: ManagerApi,
     value: number,

@@ -1,4 +1,4 @@
-/** Builds images from programs that Debian's packages have installed on this machine, without a registry. */
+/** Builds images from programs installed from Debian packages on this machine, without a registry. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { busyboxImage } from '../../scripts/busybox-image.ts';
@@ -7,11 +7,11 @@ import type { BuiltImage, LayerEntry } from '../../scripts/image-archive.ts';
 import { foldersOf, librariesOf } from './redis-image.ts';
 
 export interface DebianSoftware {
-  /** With their libraries; they are in the same place in the image. */
+  /** Copied with their libraries, to the same paths in the image. */
   readonly programs: readonly string[];
   /** Other files and folders. */
   readonly paths?: readonly string[];
-  /** Left out of folders. */
+  /** Files to skip inside folders. */
   readonly without?: RegExp;
   readonly entries?: readonly LayerEntry[];
   readonly config: Readonly<Record<string, unknown>>;

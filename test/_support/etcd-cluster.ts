@@ -52,7 +52,7 @@ export class EtcdCluster {
     return cluster;
   }
 
-  /** The caller has to close it. */
+  /** The caller must close it. */
   static async make(options: EtcdClusterOptions): Promise<EtcdCluster> {
     const directory = await mkdtemp(join(tmpdir(), 'tessera-etcd-'));
     const members: Member[] = [];
@@ -100,7 +100,7 @@ export class EtcdCluster {
       'initial-cluster-token': this.#directory,
     };
     const own = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-    // Ends with the test process, even if that is killed.
+    // Exits with the test process, even if that is killed.
     const argv = ['--pdeathsig', 'KILL', 'etcd', ...own, ...args];
     member.child = spawn('setpriv', argv, { stdio: ['ignore', 'ignore', 'pipe'] });
     member.child.stderr?.pipe(createWriteStream(`${member.directory}.log`, { flags: 'a' }));

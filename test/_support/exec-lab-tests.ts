@@ -50,12 +50,12 @@ export function execLabTests(test: TestFn<Record<string, never>>, lab: () => Lab
 
     const shell = inTerminal(`'${tsctlPath}' exec -it -e WHO=me box.1 sh`, env);
     const [, tty = ''] = await shell.see(/(\/dev\/pts\/\d+)/);
-    // Behind the prompt busybox asks for the position of the cursor.
+    // After the prompt, busybox queries the cursor position.
     await shell.see(/# \S*$/);
     shell.type('stty size; echo "I am $WHO"\r');
     await shell.see(/30 100\s+I am me/);
     await lab().shell(`stty -F ${tty} cols 90 rows 20`);
-    // Both numbers change one after the other.
+    // Columns and rows change in separate steps.
     await poll(
       'the new size',
       () => {
@@ -64,7 +64,7 @@ export function execLabTests(test: TestFn<Record<string, never>>, lab: () => Lab
       },
       { everyMs: 500, describe: shell.text },
     );
-    // In a process of its own, since a shell between two commands may miss the signal.
+    // In a separate process, since a shell between two commands may miss the signal.
     shell.type(`sh -c 'echo s""leeping; exec sleep 1000'\r`);
     await shell.see(/^sleeping/m);
     shell.type('\u0003');

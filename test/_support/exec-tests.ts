@@ -34,7 +34,7 @@ export function execTests(
     });
     const result = await run('id -u; echo $A; grep CapEff /proc/self/status; echo bad >&2; exit 7');
     t.is(result.exitCode, 7);
-    // Output and errors come through two pipes, whose order is open.
+    // stdout and stderr are separate pipes, so their order is undefined.
     const lines = ['', '1000', 'CapEff:\t0000000000000000', 'b', 'bad'];
     t.deepEqual(result.output.split('\n').toSorted(), lines);
     t.deepEqual(await run('exit 0'), { exitCode: 0, output: '' });
@@ -45,7 +45,7 @@ export function execTests(
     await running.runtime.remove(id, noAbort);
   });
 
-  test('exec kills a process and its children at the time-out, and limits the output', async (t) => {
+  test('exec kills a process and its children on timeout, and limits the output', async (t) => {
     const { running, run, id } = await started('while :; do sleep 1; done');
     const beganMs = Date.now();
     const hung = await run('echo waiting; sleep 999 & sleep 998', { timeoutMs: 300 });
@@ -62,7 +62,7 @@ export function execTests(
     await running.runtime.remove(id, noAbort);
   });
 
-  test.serial('a process with a key runs once, whatever becomes of the agent', async (t) => {
+  test.serial('a process with a key runs once, even if the agent restarts', async (t) => {
     const { running, id } = await started('while :; do sleep 1; done');
     const args = [
       'sh',
@@ -92,7 +92,7 @@ export function execTests(
     await running.runtime.remove(id, noAbort);
   });
 
-  test.serial('a new agent ends processes that a crashed one has started by exec', async (t) => {
+  test.serial('a new agent kills exec processes left by a crashed one', async (t) => {
     const { running, run, id } = await started('while :; do sleep 1; done');
     const left = run('sleep 997; true');
     const list = async () => (await run('ps | grep "[s]leep 997"; true')).output;

@@ -16,13 +16,13 @@ import { container, viewOf } from './task-views.ts';
 
 const clock = systemClock();
 
-/** A program that a test writes. */
+/** A program scripted by a test. */
 export class FakeProgram implements RunningProgram {
   output: AsyncIterable<Uint8Array> = nothing();
   errors: AsyncIterable<Uint8Array> = nothing();
   readonly exit: Deferred<number> = deferred();
   readonly exitCode = this.exit.promise;
-  /** What it got. */
+  /** The calls it received. */
   readonly calls: string[] = [];
   onWrite: (bytes: Uint8Array) => Promise<void> = () => Promise.resolve();
 

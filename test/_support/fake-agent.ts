@@ -1,4 +1,4 @@
-/** An agent without containers: records messages of the dispatcher, and sends what the test wants. */
+/** An agent without containers: records the dispatcher's messages, and sends what the test wants. */
 import {
   AgentHello,
   AgentMessage,
@@ -71,7 +71,7 @@ export class FakeAgent {
     return this.say({ kind: 'hello', hello: AgentHello.create({ description, ...init }) });
   }
 
-  /** Sends heartbeats with the period from the manager until it is stopped. */
+  /** Sends heartbeats at the interval set by the manager until it is stopped. */
   beat(clock: Clock): this {
     const tick = (): void => {
       this.say({ kind: 'heartbeat', heartbeat: Heartbeat.create() });

@@ -11,7 +11,7 @@ import { fastClock } from './fast-clock.ts';
 type AnyMethod = Method<never, never>;
 type Answer = (request: never) => unknown;
 
-/** A daemon whose methods are functions; that of a stream returns all messages. */
+/** A daemon whose methods are functions; streaming methods return all their messages. */
 export class FakeDaemon {
   readonly requests: { readonly path: string; readonly request: unknown }[] = [];
   readonly #answers = new Map<string, Answer>();

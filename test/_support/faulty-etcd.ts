@@ -1,7 +1,7 @@
 import { EtcdError } from '#manager/replication/etcd/etcd-port';
 import type { Etcd, Transaction, TransactionAnswer } from '#manager/replication/etcd/etcd-port';
 
-/** The fate of a transaction: `unheard` is applied but the response is lost, `late` is applied much later. */
+/** What happens to a transaction: `unheard` is applied but the response is lost, `late` is applied much later. */
 export type TransactionFate = 'done' | 'unheard' | 'lost' | 'late';
 
 /** Forwards calls to etcd, but loses or delays some transactions and responses. */

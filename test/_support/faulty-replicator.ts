@@ -1,6 +1,6 @@
 import type { ReplicateOutcome, Replicator } from '#manager/store/replicator';
 
-/** The fate of a proposal; for both kinds of loss the outcome is reported as unknown. */
+/** What happens to a proposal; for both kinds of loss the outcome is reported as unknown. */
 export type ProposalFate = 'commit' | 'commit-unheard' | 'lose' | 'reject';
 
 /** Forwards proposals to another replicator, but loses some proposals and some outcomes. */

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 
-/** Below the ephemeral port range (32768 and up), so that no connection takes the port meanwhile. */
+/** Below the ephemeral port range (32768 and up), so that no connection takes the port in the meantime. */
 const first = 12_000;
 const last = 29_999;
 const given = new Set<number>();

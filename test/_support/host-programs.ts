@@ -15,7 +15,7 @@ export class HostPrograms {
     for (let i = 1; i <= hosts; i++) this.replace(`host${i}`, version);
   }
 
-  /** From the next start of the host's tesserad on. `args`: options that only this version knows. */
+  /** Takes effect when the host's tesserad next starts. `args`: options that only this version supports. */
   replace(host: string, version: string, args: readonly string[] = []): void {
     const quoted = [join(version, 'bin/tesserad'), ...args].map((one) => `'${one}'`);
     this.#write(host, `exec ${quoted.join(' ')} "$@"`);

@@ -11,10 +11,10 @@ interface State {
 }
 
 export class JobRoomChecker {
-  /** Tasks on nodes that were DOWN at some time since. */
+  /** Tasks whose node has been DOWN at some point. */
   readonly #lost = new Set<string>();
 
-  /** After each commit, with the state that it led to. */
+  /** Call after each commit, with the resulting state. */
   check(state: State, events: readonly StoreEvent[]): void {
     for (const { table, object } of events)
       if (table === 'node' && object.status?.state === NodeState.DOWN)
@@ -27,7 +27,7 @@ export class JobRoomChecker {
 
   #checkNew({ tasks }: State, task: Task, service: Service | undefined): void {
     const runs = service?.jobStatus?.runs ?? [];
-    // Each run in progress has its own limit; tasks of ended ones count until they have stopped.
+    // Each run in progress has its own limit; tasks of finished runs count until they have stopped.
     const others = new Set(
       runs
         .filter(({ number, state }) => state === JobRunState.RUNNING && number !== task.jobRun)

@@ -32,7 +32,7 @@ export class JobWorld extends OrchestrationWorld {
     await this.createService(withJobStatus(made, undefined, this.clock.now()));
   }
 
-  /** As an update by a user. */
+  /** Updates the job as a user would. */
   async updateJob(id: string, shape: JobShape): Promise<void> {
     await this.changeService(id, (present) => {
       const specVersion = present.specVersion + 1;

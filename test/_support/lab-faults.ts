@@ -36,7 +36,7 @@ export class LabFaults {
     process.kill(pid, 'SIGKILL');
   }
 
-  /** Boots the host after `cutPower`, once the remaining processes are gone. */
+  /** Boots the host after `cutPower`, once the remaining processes have exited. */
   boot(host: string): Promise<boolean> {
     return poll(`${host} boots`, async () => {
       await this.#lab.fault('kill', host);
@@ -86,7 +86,7 @@ export class LabFaults {
         const status = readFileSync(`/proc/${pid}/status`, 'utf8');
         if (pidOnHost(status) === inside) return pid;
       } catch {
-        // The process has exited meanwhile.
+        // The process has already exited.
       }
     }
     throw new Error(`no tesserad runs on ${host}`);

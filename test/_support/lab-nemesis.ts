@@ -76,7 +76,7 @@ export class LabNemesis {
       const holdMs = 300 + random.below(3_000);
       say(`${Math.round(performance.now() - startedAt)} ms: ${name} ${host} ${holdMs}`);
       this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
-      // The signal fails if the daemon is just being restarted.
+      // The signal fails if the daemon is restarting.
       await run(host, holdMs).catch((error: unknown) => say(String(error)));
       await delay(200 + random.below(1_500));
     }

@@ -85,12 +85,12 @@ export class Lab {
     const up = ['lab', 'up', '--name', name, ...shape];
     if (installation === undefined) await lab.tsctl(up, { deadlineMs: 180_000 });
     else {
-      // The launcher of tsctl would choose its own installation.
+      // The tsctl launcher would choose its own installation.
       const env = { TESSERA_INSTALL_DIR: installation };
       const tsctl = [process.execPath, join(project, 'cli/main.ts')];
       await run([...tsctl, ...up], lab.#options({ env, deadlineMs: 180_000 }));
     }
-    // On a busy machine the leader may change meanwhile.
+    // On a busy machine the leader may change in the meantime.
     await poll('the image is loaded', async () => {
       await lab.tsctl(['image', 'load', busyboxArchive]);
       return true;

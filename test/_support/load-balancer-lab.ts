@@ -135,7 +135,7 @@ export class LoadBalancerLab {
         services: [...known.services.values()],
       }),
     );
-    // The saved state, then the same from the managers.
+    // Apply the saved state, then the same state as sent by the managers.
     const first = loadBalancer.apply(view, changes);
     await loadBalancer.apply(view, view.apply(NetworkChanges.create({})));
     await first;

@@ -19,7 +19,7 @@ udp.bind(80);
 
 /**
  * `tcp|udp HOST PORT COUNT`: COUNT new connections, prints the reply or the error code of each. `load HOST PORT`: one
- * connection after the other until standard input ends, then prints the number of replies by server and error as JSON.
+ * connection at a time until standard input ends, then prints the number of replies by server and error as JSON.
  * `hold HOST PORT OWN`: one connection; sends each line of standard input and prints what comes back. `flow HOST PORT
  * OWN`: one datagram per line, from one socket. OWN: source port, 0 = any.
  */

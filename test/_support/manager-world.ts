@@ -40,7 +40,7 @@ interface BootOptions {
   readonly first?: boolean;
   /** Managers to join. */
   readonly peers?: readonly string[];
-  /** The highest cluster version that this manager knows; default: that of the program. */
+  /** The highest cluster version that this manager supports; default: the program's. */
   readonly storeVersion?: number;
 }
 

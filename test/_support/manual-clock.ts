@@ -1,7 +1,7 @@
 import type { Clock, Ms } from '#lib';
 import { systemClock } from '#lib/clock-io';
 
-/** A clock whose time is set by the test; timers fire at once. */
+/** A clock whose time is set by the test; timers fire immediately. */
 export interface ManualClock extends Clock {
   at: Ms;
 }

@@ -9,7 +9,7 @@ export class ModelHost implements OverlayHost {
   readonly mtus = new Map<string, number>();
   /** Number of lines applied. */
   lineCount = 0;
-  /** Number of readings. */
+  /** Number of reads. */
   readCount = 0;
   /** Errors returned by the next calls. */
   readonly failures: string[] = [];

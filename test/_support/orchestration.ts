@@ -17,7 +17,7 @@ import { VirtualClock } from './virtual-clock.ts';
 export interface OrchestrationWorldOptions {
   readonly seed?: number;
   readonly commitDelayMs?: number;
-  /** The fate of each proposal; default: all are committed. */
+  /** What happens to each proposal; default: all are committed. */
   readonly fate?: () => ProposalFate;
 }
 
@@ -29,7 +29,7 @@ export interface AgentBehaviour {
   startMs: number;
   /** Time from the change of the desired state to SHUTDOWN. */
   stopMs: number;
-  /** The end of a task after its start; undefined = it keeps running. */
+  /** When and how a task exits after it starts; undefined = it keeps running. */
   fate: (task: Task) => { readonly afterMs: number; readonly state: TaskState } | undefined;
 }
 
@@ -74,7 +74,7 @@ export class OrchestrationWorld {
     stopMs: 5,
     fate: () => undefined,
   };
-  /** As in a manager, all terms share them: ids are not repeated. */
+  /** Shared by all terms, as in a manager, so that ids are not repeated. */
   readonly #makers: ReturnType<typeof orchestrationLoops>;
   /** Nodes with disconnected agents. */
   readonly silent = new Set<string>();
@@ -157,7 +157,7 @@ export class OrchestrationWorld {
     }));
   }
 
-  /** Ends the container of a task without a request. */
+  /** Makes a task's container exit unexpectedly. */
   async endTask(id: string, state: TaskState): Promise<void> {
     await this.clock.resolve(this.#report(id, state), 10_000);
   }

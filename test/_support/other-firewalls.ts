@@ -3,7 +3,7 @@
  * the packages in Debian 12, without parts that are irrelevant for the tests.
  */
 
-/** `policy`: of the FORWARD chain, as set by dockerd. There are no other rules. */
+/** `policy`: the FORWARD chain's policy, as set by dockerd. There are no other rules. */
 export const forwardPolicy = (policy: 'DROP' | 'ACCEPT'): string =>
   ['iptables', 'ip6tables'].map((tool) => `${tool} -P FORWARD ${policy}`).join('\n');
 

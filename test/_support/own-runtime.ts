@@ -133,7 +133,7 @@ export async function linesOf(
   return found;
 }
 
-/** Runs a container to its end and removes it; returns output and exit code. */
+/** Runs a container to completion and removes it; returns output and exit code. */
 export async function runToEnd(
   running: RunningRuntime,
   plan: ContainerPlan,

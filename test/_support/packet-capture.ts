@@ -1,4 +1,4 @@
-/** Captures the network traffic of a lab's host with tcpdump. */
+/** Captures the network traffic of a lab host with tcpdump. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';

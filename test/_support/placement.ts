@@ -16,7 +16,7 @@ export interface NodeShape {
   readonly state?: NodeState;
   readonly availability?: Availability;
   readonly platform?: Platform;
-  /** Taints, as objects or text such as "disk=slow:NoSchedule". */
+  /** Taints, as objects or strings such as "disk=slow:NoSchedule". */
   readonly taints?: readonly (Taint | string)[];
   /** Available cluster volumes. */
   readonly volumes?: readonly string[];

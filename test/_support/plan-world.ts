@@ -1,11 +1,11 @@
-/** Plans changes with the control API over a store whose tasks are those of the leader's loops, in virtual time. */
+/** Plans changes with the control API over a store whose tasks are managed by the leader's loops, in virtual time. */
 import { PlannedTaskKind, ServiceSpec, TaskState } from '#proto';
 import type { ChangePlan, PlannedChange, PlannedTask, Service, Task } from '#proto';
 import type { ControlHandlers } from '#manager/control/options';
 import { aCall, makeTestControl } from './control.ts';
 import { OrchestrationWorld } from './orchestration.ts';
 
-/** What a change does to a task, as in "web.2: host1 -> host3". */
+/** What a change does to a task, e.g. "web.2: host1 -> host3". */
 export type Outcome = string;
 
 export interface PlanWorld {
@@ -24,7 +24,7 @@ export async function makePlanWorld(seed = 1): Promise<PlanWorld> {
   return { world, control };
 }
 
-/** Answers of the control API, in virtual time. */
+/** Waits for a control API response, in virtual time. */
 export function answered<T>({ world }: PlanWorld, answer: unknown): Promise<T> {
   return world.clock.resolve(Promise.resolve(answer as T), 120_000);
 }
@@ -77,7 +77,7 @@ export function planned({ tasks }: ChangePlan): readonly Outcome[] {
 
 export type Tasks = ReadonlyMap<string, Task>;
 
-/** By name of the slot and run of the job: the newest task that should run and has a node, or else the newest one. */
+/** By slot name and job run: the newest task that should run and has a node, or else the newest one. */
 export function runningTasks({ world }: Pick<PlanWorld, 'world'>): Tasks {
   const tasks = new Map<string, Task>();
   const all = world.store.view((tx) => [...tx.list('task')]);
@@ -91,13 +91,13 @@ export function runningTasks({ world }: Pick<PlanWorld, 'world'>): Tasks {
 
 const names = new Intl.Collator('en', { numeric: true });
 
-/** What has happened to tasks, in the words of `planned`. */
+/** What happened to the tasks, in the same format as `planned`. */
 export function happened(before: Tasks, after: Tasks): readonly Outcome[] {
   return [...new Set([...before.keys(), ...after.keys()])]
     .sort((a, b) => names.compare(a, b))
     .flatMap((key) => {
       const [old, next] = [before.get(key), after.get(key)];
-      // An earlier run of a job is forgotten.
+      // Ignore completed tasks from an earlier job run.
       if (next === undefined && old?.status?.state === TaskState.COMPLETE) return [];
       const name = key.replace(/@.*/, '');
       if (old?.id === next?.id && old?.nodeId === next?.nodeId) return [];

@@ -1,6 +1,6 @@
 /**
- * PostgreSQL as Debian's packages install it, as an image that runs as the user `postgres`. It reads the variables of the official
- * image; without a password everybody may connect.
+ * An image of Debian's PostgreSQL that runs as the user `postgres`. It reads the same variables as the official image;
+ * without a password anyone may connect.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ const [version = ''] = readdirSync(root).toSorted().toReversed();
 const share = `/usr/share/postgresql/${version}`;
 export const programs = join(root, version, 'bin');
 export const dataFolder = '/var/lib/postgresql/data';
-/** Of the user `postgres` in the image. */
+/** ID of the user `postgres` in the image. */
 const postgresUser = 105;
 
 /** Creates the database in an empty volume, then serves it. */
@@ -62,7 +62,7 @@ export function postgresSoftware(): DebianSoftware {
     config: {
       Cmd: ['serve'],
       User: 'postgres',
-      // Ends the sessions of clients instead of waiting for them.
+      // Terminates client sessions instead of waiting for them.
       StopSignal: 'SIGINT',
       Env: [`PATH=/bin:${programs}`],
     },

@@ -34,7 +34,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
   };
   const forever = 'while :; do sleep 1; done';
 
-  test('a process of a client has the user, folder and environment that it asked for', async (t) => {
+  test('a client process has the requested user, working directory and environment', async (t) => {
     const { runtime, id, run } = await started(forever, { env: ['PATH=/bin', 'A=1', 'B=2'] });
     const more = { user: 'app', workingDirectory: '/tmp', env: ['B=3'] };
     const script = 'id -u; pwd; echo $A $B; grep CapEff /proc/self/status; echo bad >&2; exit 7';
@@ -47,7 +47,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
     await t.throwsAsync(run('true'), { code: 'NOT_FOUND' });
   });
 
-  test('input passes a process unchanged, until its end', async (t) => {
+  test('input passes through a process unchanged, until EOF', async (t) => {
     const { runtime, id, run } = await started(forever);
     const program = await run('sha256sum; echo end', { hasInput: true });
     const hash = createHash('sha256');
@@ -68,7 +68,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
   test('a terminal has the size of the client, and signals reach the process', async (t) => {
     const { runtime, id, run } = await started(forever);
     const terminal = TerminalSize.create({ columns: 100, rows: 30 });
-    // crun 1.8 ignores the size in the spec, so a process of `exec` can see none in its first moment.
+    // crun 1.8 ignores the size in the spec, so an `exec` process may briefly see no size.
     const first = 'until stty size 2>/dev/null | grep .; do sleep 0.05; done';
     const script = `trap "stty size; exit 5" INT; ${first}; while :; do sleep 0.1; done`;
     const program = await run(script, { terminal, hasInput: true });
@@ -86,7 +86,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
     await runtime.remove(id, noAbort);
   });
 
-  test('a process whose client leaves is ended, also while it prints', async (t) => {
+  test('a process is terminated when its client disconnects, even while it is printing', async (t) => {
     const { runtime, id, run } = await started(forever);
     const program = await run('exec yes', { hasInput: true });
     await program.output[Symbol.asyncIterator]().next();
@@ -114,7 +114,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
     await runtime.remove(id, noAbort);
   });
 
-  test('a client gets all output of a container that it attaches to, even after its end', async (t) => {
+  test('an attached client gets all output of a container, even after it exits', async (t) => {
     const { runtime, id } = await started('read line; echo "got $line"; exit 3', {
       isAttached: true,
     });
@@ -132,7 +132,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
     t.is((await ended(late)).output, 'quick\n');
   });
 
-  test('a detached process runs on without a client', async (t) => {
+  test('a detached process keeps running without a client', async (t) => {
     const { runtime, id, run } = await started(forever);
     const script = 'sleep 1; echo lost; cat; echo done > /tmp/mark';
     const program = await run(script, { isDetached: true });
@@ -147,7 +147,7 @@ export function programTests(test: TestFn, agentOpened: Promise<RunningRuntime>)
     await runtime.remove(id, noAbort);
   });
 
-  test("a container has the size of the client's terminal from its first moment", async (t) => {
+  test("a container has the size of the client's terminal from the start", async (t) => {
     const labels = { [terminalLabel]: '101x31' };
     const { runtime, id } = await started('stty size', { isAttached: true, tty: true, labels });
     const program = await runtime.programs.attach(id, noAbort);

@@ -164,7 +164,7 @@ export class RaftInteraction {
 
   #start(seat: Seat): void {
     const { id } = seat;
-    // Election time-outs are electionTicks + 1 + (id - 1): distinct and known.
+    // Election timeouts are electionTicks + 1 + (id - 1): distinct and known.
     const random = { below: (bound: number) => (id - 1) % bound };
     seat.core = new RaftCore({ ...coreDefaults, ...this.#options, id, random }, seat.stored);
     seat.write = null;

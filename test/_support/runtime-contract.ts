@@ -122,7 +122,7 @@ export function runtimeContract(test: TestFn, open: () => Promise<RuntimeUnderTe
     await runtime.remove(id, signal);
   });
 
-  test('SIGTERM ends a container that handles it', async (t) => {
+  test('SIGTERM stops a container that handles it', async (t) => {
     const { runtime, id, exits } = await started(polite);
     // Repeated, since the first may arrive before the shell has set its trap.
     await poll('the exit event', async () => {
@@ -133,7 +133,7 @@ export function runtimeContract(test: TestFn, open: () => Promise<RuntimeUnderTe
     await runtime.remove(id, signal);
   });
 
-  test('SIGKILL ends a container that ignores SIGTERM, with exit code 137', async (t) => {
+  test('SIGKILL stops a container that ignores SIGTERM, with exit code 137', async (t) => {
     const { runtime, id, exits } = await started(stubborn);
     await runtime.kill(id, 'SIGKILL', signal);
     await poll('the exit event', () => exits.length > 0);
@@ -147,7 +147,7 @@ export function runtimeContract(test: TestFn, open: () => Promise<RuntimeUnderTe
     await t.notThrowsAsync(runtime.kill('missing.main', 'SIGTERM', signal));
   });
 
-  test('removing a running container ends it; removing it again has no effect', async (t) => {
+  test('removing a running container stops it; removing it again has no effect', async (t) => {
     const { runtime, id } = await started(forever);
     await runtime.remove(id, signal);
     t.is(await find(runtime, id), undefined);

@@ -1,4 +1,4 @@
-/** A clock that advances by 1 ms with each reading, to simulate slow code, for example during garbage collection. */
+/** A clock that advances by 1 ms on each read, to simulate slow code, for example during garbage collection. */
 import type { Clock } from '#lib';
 
 export class SlowClock implements Clock {

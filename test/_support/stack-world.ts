@@ -125,7 +125,7 @@ export class StackWorld extends OrchestrationWorld {
     return answer.spec;
   }
 
-  /** Until no deployment is in progress; returns the state. */
+  /** Waits until no deployment is in progress; returns the state. */
   async settled(withinMs = 600_000): Promise<string> {
     const isOpen = (): boolean => {
       const state = this.stack()?.status?.state;
@@ -135,7 +135,7 @@ export class StackWorld extends OrchestrationWorld {
     return StackStateNames[this.stack()?.status?.state ?? 0] ?? '';
   }
 
-  /** Tasks with this image end right after their start. */
+  /** Tasks with this image exit right after they start. */
   breakImage(image: string): void {
     this.agents.fate = (task) =>
       imageOf(task) === image ? { afterMs: 100, state: TaskState.FAILED } : undefined;

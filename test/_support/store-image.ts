@@ -1,4 +1,4 @@
-/** An image like that of a database: runs as a normal user, with a file in its `VOLUME`. */
+/** A database-like image: runs as a normal user, with a file in its `VOLUME`. */
 import { busyboxImage } from '../../scripts/busybox-image.ts';
 import { buildImage, ociArchive } from '../../scripts/image-archive.ts';
 

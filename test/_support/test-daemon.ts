@@ -56,7 +56,7 @@ export class TestDaemon {
       openObject: openS3Object({ proxy: noProxy, clock: basics.clock, log: basics.log }),
     };
   });
-  /** Replaces the simulated volumes of the cluster; for the next start. */
+  /** Replaces the simulated cluster volumes; for the next start. */
   clusterVolumes: ClusterVolumes | undefined;
   #running: Running | undefined;
   #client: grpc.Client | undefined;
@@ -150,7 +150,7 @@ export class TestDaemon {
     return callUnary(this.#client, method, request, { deadlineMs: 60_000 });
   }
 
-  /** A call on the local socket that is answered by a stream. */
+  /** A server-streaming call on the local socket. */
   stream<Request, Response>(
     method: Method<Request, Response, false, true>,
     request: Request,

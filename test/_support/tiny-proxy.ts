@@ -14,7 +14,7 @@ export interface TinyProxyOptions {
 }
 
 export class TinyProxy {
-  /** As in "CONNECT registry.example:443". */
+  /** E.g. "CONNECT registry.example:443". */
   readonly seen: string[] = [];
   /** The `Proxy-Authorization` header of each request. */
   readonly authorizations: string[] = [];

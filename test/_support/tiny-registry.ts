@@ -13,13 +13,13 @@ export interface TinyRegistryOptions {
     readonly kind: 'basic' | 'token';
     readonly username: string;
     readonly password: string;
-    /** A refresh token that is accepted for a token. */
+    /** A refresh token that can be exchanged for an access token. */
     readonly identityToken?: string;
     /** URL of the token server; default this server. */
     readonly realm?: string;
   };
   readonly tls?: { readonly key: string; readonly cert: string };
-  /** Called before each response, which its result replaces. `count`: from 0 per path. */
+  /** Called before each response; a returned fault replaces the response. `count` starts at 0 for each path. */
   readonly fault?: (path: string, count: number) => Fault | undefined;
 }
 

@@ -7,15 +7,15 @@ import { ObjectStore } from '#proto';
 
 export interface S3Fault {
   readonly status?: number;
-  /** Closes the connection after this many bytes of the answer. */
+  /** Closes the connection after this many bytes of the response. */
   readonly cutAfter?: number;
-  /** The request has its effect, and its answer is lost. */
+  /** The request takes effect, but its response is lost. */
   readonly isAnswerLost?: boolean;
-  /** The answer is complete, but has no bytes of the object. */
+  /** The response is well-formed, but contains none of the object's bytes. */
   readonly isShort?: boolean;
-  /** The answer comes one byte after the other, and has no end. */
+  /** The response arrives one byte at a time and never ends. */
   readonly isTrickling?: boolean;
-  /** Every page of a list names the same next one. */
+  /** Every page of a list points to the same next page. */
   readonly isEndless?: boolean;
 }
 
@@ -30,7 +30,7 @@ export class TinyS3 {
   readonly begun = new Map<string, { readonly key: string; readonly at: string }>();
   /** `PUT key?query` of each request. */
   readonly seen: string[] = [];
-  /** Called before each request; `count` is that of all requests. */
+  /** Called before each request; `count` counts all requests. */
   fault: (request: string, count: number) => S3Fault | undefined = () => undefined;
   readonly #server = http.createServer((request, response) => void this.#serve(request, response));
   #uploadCount = 0;
@@ -131,7 +131,7 @@ export class TinyS3 {
     else response.write(rest.subarray(0, cutAfter), () => response.destroy());
   }
 
-  /** Two keys a page. */
+  /** Two keys per page. */
   #list(query: URLSearchParams, response: ServerResponse): void {
     const prefix = query.get('prefix') ?? '';
     const after = query.get('continuation-token') ?? '';
@@ -146,7 +146,7 @@ export class TinyS3 {
   }
 }
 
-/** The parts that the request lists, if their tags are right. */
+/** The parts that the request lists, if their ETags match. */
 function joined(parts: ReadonlyMap<number, Buffer>, xml: string): Buffer {
   const listed = [...xml.matchAll(/<PartNumber>(\d+)<\/PartNumber><ETag>"(\w+)"<\/ETag>/g)];
   return Buffer.concat(

@@ -7,7 +7,7 @@ import type { Table } from './load-balancer-table.ts';
 const frontends = ['vip4', 'vip6', 'port4', 'port6', 'address_port4', 'address_port6'];
 const readsMax = 4;
 
-/** Paths from a frontend without a valid end if the table changes during the traversal. */
+/** Paths from a frontend that reach no valid destination if the table changes during the traversal. */
 export function tornReads(before: Table, after: Table): readonly string[] {
   const torn: string[] = [];
   for (const frontend of frontends)

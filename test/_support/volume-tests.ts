@@ -23,7 +23,7 @@ import type { OwnRuntime } from './own-runtime.ts';
 const image = 'store:latest';
 const owner = { uid: 1000, gid: 1001 };
 
-/** An image like that of a database: runs as a normal user, with its data directory behind a link. */
+/** A database-like image: runs as a normal user, with its data directory behind a link. */
 const store: readonly LayerEntry[] = [
   { kind: 'directory', path: 'srv' },
   { kind: 'directory', path: 'srv/store', mode: 0o1770, ...owner },

@@ -10,7 +10,7 @@ import { VolumeMover } from '#manager/volumes/volume-mover';
 import type { ProposalFate } from './faulty-replicator.ts';
 import { OrchestrationWorld, aServiceOf } from './orchestration.ts';
 
-/** A task that runs, as its host knows it. */
+/** A running task, as seen by its host. */
 interface Writer {
   readonly nodeId: string;
   readonly volumeId: string;
@@ -19,7 +19,7 @@ interface Writer {
 export class VolumeWorld implements VolumeTransfers {
   readonly world: OrchestrationWorld;
   readonly hosts = new Map<string, SimulatedVolumes>();
-  /** Probability that a step of a copy fails, before or after it has had its effect. */
+  /** Probability that a step of a copy fails, before or after it takes effect. */
   hazard = 0;
   copies = 0;
   readonly faults: string[] = [];
@@ -29,7 +29,7 @@ export class VolumeWorld implements VolumeTransfers {
   readonly #writers = new Map<string, Writer>();
   #mover: VolumeMover | undefined;
 
-  /** `fate` of the proposals to the store; default: all are committed. */
+  /** `fate`: what happens to each store proposal; default: all are committed. */
   constructor(seed: number, fate?: () => ProposalFate) {
     this.#random = seededRandom(seed);
     this.world = new OrchestrationWorld({ seed, ...(fate === undefined ? {} : { fate }) });
@@ -142,7 +142,7 @@ export class VolumeWorld implements VolumeTransfers {
     throw new ClusterError('UNAVAILABLE', `node ${nodeId} is not connected`);
   }
 
-  /** Takes a moment, in which everything else may happen. */
+  /** Takes a random time, during which anything else can happen. */
   async #step(): Promise<void> {
     await sleep(this.world.clock, this.#random.below(400));
     if (this.#random.below(1_000) < this.hazard * 1_000)

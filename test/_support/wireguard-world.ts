@@ -111,7 +111,7 @@ export class ModelWireGuard implements WireGuardHost {
   }
 }
 
-/** Keys 1, 2, ... by number; a private key is the public one with another last letter. */
+/** Keys numbered 1, 2, ...; a private key is the public key with a different last letter. */
 export class ModelKeys implements KeyStore {
   saved: OwnKeys | undefined;
   #made = 0;

@@ -7,7 +7,7 @@ import type { ManagerApi } from './manager-api.ts';
 /** `refused`: certainly not written. `unknown`: written now, later or never. */
 export type WriteOutcome = 'acknowledged' | 'refused' | 'unknown';
 
-/** Error codes after which nothing is written. */
+/** Error codes that guarantee that nothing was written. */
 const refusals = ['NOT_LEADER', 'NO_LEADER', 'UNAVAILABLE', 'LIMIT_EXCEEDED'] as const;
 const open = ['OUTCOME_UNKNOWN', 'DEADLINE_EXCEEDED', 'CANCELLED'] as const;
 

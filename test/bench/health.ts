@@ -1,5 +1,5 @@
 /**
- * Processor time of health checks by command: 30 tasks on one host, each checked every 5 s, next to Docker Swarm. Counts the
+ * CPU time of command health checks: 30 tasks on one host, each checked every 5 s, compared with Docker Swarm. Counts the
  * daemons, the shims and all processes that they have started for the checks.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -21,7 +21,7 @@ const settleMs = 30_000;
 const measureMs = 60_000;
 const startDeadlineMs = 300_000;
 
-/** Percent of one processor. */
+/** Percent of one CPU. */
 async function measure(namespace: string): Promise<number> {
   await delay(settleMs);
   const before = new Map(processesIn(namespace).map(({ pid, seconds }) => [pid, seconds]));

@@ -1,7 +1,7 @@
 /**
- * Processor time and memory of the daemons on three idle hosts, one of them a manager: without services, next to Docker
- * Swarm, then with 100 services of one task each. Memory is the resident set (RSS), since a host runs one daemon; that of
- * shims, which share pages, is proportional (PSS).
+ * CPU time and memory of the daemons on three idle hosts, one of them a manager: without services, compared with Docker
+ * Swarm, then with 100 services of one task each. Memory is the resident set (RSS), since a host runs one daemon; for
+ * shims, which share pages, it is the proportional set (PSS).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { initPid } from '#cli/lab/host-io';
@@ -18,11 +18,11 @@ const image = 'busybox:latest';
 const program = ['sleep', '1000000'];
 const shim = 'containerd-shim-runc-v2';
 const services = Array.from({ length: 100 }, (_, i) => `idle${i}`);
-/** Until the work of starting has ended, and the memory it took is returned. */
+/** Time for startup work to finish and release its memory. */
 const settleMs = 45_000;
 const measureMs = 60_000;
 const processorMax = 0.5;
-/** With services, relative to the targets without. */
+/** Limit with services, relative to the targets without services. */
 const growthMax = 1.1;
 
 interface Role {
@@ -35,7 +35,7 @@ const roles: readonly Role[] = [
   { name: 'worker', hosts: [2, 3], memoryMax: 85 },
 ];
 
-/** The processes of each host, with the processor time of one minute. */
+/** The processes of each host, with their CPU time over one minute. */
 type Hosts = readonly (readonly Process[])[];
 
 async function measure(namespaces: readonly string[]): Promise<Hosts> {

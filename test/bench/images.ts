@@ -1,6 +1,6 @@
 /**
  * A 500 MB image on three hosts of this machine, compared with one plain download by containerd's own client, from a
- * registry whose link has the named speed.
+ * registry whose link has the given speed.
  */
 import { gatewayAddress } from '#cli/lab/names';
 import { readLab } from '#cli/lab/state-io';
@@ -9,7 +9,7 @@ import { SlowRegistry } from './images/slow-registry.ts';
 import type { Row } from './row.ts';
 
 const mb = 1_000_000;
-/** As of an application with its runtime and data. */
+/** Typical of an application with its runtime and data. */
 const layerBytes = [200, 120, 80, 60, 40].map((size) => size * mb);
 const bar = 1.5;
 /** Megabits per second. With faster links the CPUs are the limit, which three hosts share here. */

@@ -40,7 +40,7 @@ export async function withStallProbe<R>(work: () => Promise<R>): Promise<Stalled
     lastOwnMs = own;
   };
   const probe = setInterval(look, probeEveryMs);
-  // The first turn of the probe is not part of the work.
+  // The probe's first tick is not part of the work.
   await new Promise((resolve) => setTimeout(resolve, 5));
   longest = none;
   const startedAt = performance.now();

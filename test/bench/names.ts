@@ -1,6 +1,6 @@
 /**
  * `make bench ONLY=names`: the name server of one host with 1,000 services of 10 tasks, queried over loopback from another
- * process: at maximum rate, and one question at a time.
+ * process: at maximum rate, and one query at a time.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

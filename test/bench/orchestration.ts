@@ -79,7 +79,7 @@ async function once(taskCount: number): Promise<Measured> {
   return { assignMs, removeMs, stallMs };
 }
 
-/** Replaces the agents: tasks that are to be removed have stopped. */
+/** Stands in for the agents: marks tasks that should be removed as stopped. */
 async function report(store: ClusterStore, taskIds: readonly string[]): Promise<void> {
   await store.batch(taskIds, (tx, id) => {
     const task = tx.get('task', id);

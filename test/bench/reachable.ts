@@ -1,6 +1,6 @@
 /**
  * Time from a task's status RUNNING (timestamp of its agent) to the first response from its service's virtual address, seen
- * by a task on another host. Services with one task each: one after the other, then thirty at once.
+ * by a task on another host. Services with one task each: one at a time, then thirty at once.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -30,7 +30,7 @@ const rounds = 4;
 const p99MaxMs = 200;
 const deadlineMs = 60_000;
 
-/** A server that exits on SIGTERM at once. */
+/** A server that exits immediately on SIGTERM. */
 const server = ['sh', '-c', 'trap "exit 0" TERM; httpd -f -p 80 -h /etc & wait'];
 
 function specOf(name: string): ServiceSpec {

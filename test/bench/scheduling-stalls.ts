@@ -1,6 +1,6 @@
 /**
  * Longest event loop stall caused by the scheduling loop, on 5,000 nodes: at the start of a term with many existing tasks,
- * and with topology rules whose domains are single nodes. The store is real and commits at once, without Raft.
+ * and with topology rules whose domains are single nodes. The store is real and commits immediately, without Raft.
  */
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
@@ -15,7 +15,7 @@ import { withStallProbe } from './loop-stall.ts';
 import type { Row } from './row.ts';
 
 const nodeCount = 5_000;
-/** Maximum time that a loop of the leader may block the event loop. */
+/** Maximum time that a leader loop may block the event loop. */
 const barMs = 50;
 const labels = { app: 'web' };
 const byHost = { topologySpread: [spreadOver('host', 1, { selector: taskSelector('app=web') })] };

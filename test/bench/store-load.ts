@@ -50,7 +50,7 @@ function newNode(i: number): Node {
   return Node.create({ id: `node-${i}`, description });
 }
 
-/** An empty store with a replicator that commits at once. */
+/** An empty store with a replicator that commits immediately. */
 export function newStore(): ClusterStore {
   const replicator = new LocalReplicator({ keepEntries: 0 });
   const store = new ClusterStore({

@@ -1,5 +1,5 @@
 /**
- * Time of a restarted manager to recover its store, from a Raft log of 100,000 entries and from a snapshot of 100,000
+ * Time for a restarted manager to recover its store, from a Raft log of 100,000 entries and from a snapshot of 100,000
  * tasks. One member, on the machine's disk.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -121,7 +121,7 @@ export async function bench(): Promise<Row[]> {
     await writeLog(member);
     await member.replicator.stop();
     const rows = await recover(directory, wholeLog, 'recovery, log of 100,000 entries');
-    // With the default settings it takes a snapshot at once, from which the next start recovers.
+    // With the default settings it takes a snapshot immediately, from which the next start recovers.
     const { store, replicator, snapshotCount } = await open(directory, {});
     await until('a leader', () => replicator.isLeader());
     await replicator.readBarrier();

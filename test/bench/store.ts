@@ -1,5 +1,5 @@
 /**
- * The store alone, with a replicator that commits at once: cost of transactions and reads without
+ * The store alone, with a replicator that commits immediately: cost of transactions and reads without
  * Raft. Large states, watches and restarts are measured in the other store-*.ts.
  */
 import { TaskState } from '#proto';

@@ -15,7 +15,7 @@ const bar = 0.3;
 
 const check = ['--health-cmd', 'test -e /ready', '--health-interval', '5s'];
 const flags = ['--update-parallelism', String(width), ...check];
-/** Healthy after half a second, and exits at once on SIGTERM. */
+/** Healthy after half a second, and exits immediately on SIGTERM. */
 const script = 'trap "exit 0" TERM; sleep 0.5; : >/ready; sleep 1000000 & wait';
 
 export async function bench(): Promise<Row[]> {

@@ -1,4 +1,4 @@
-/** A log stayed over its limit after a container wrote a lot while the log was being truncated, and then nothing. */
+/** A log must not stay over its limit if a container writes a burst during truncation and then goes quiet. */
 import test from 'ava';
 import { appendFileSync, statSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';

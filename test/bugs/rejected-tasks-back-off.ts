@@ -1,5 +1,5 @@
 /**
- * Found by the cluster simulation, seed 66: a rejected task was replaced at once, because the delay
+ * Found by the cluster simulation, seed 66: a rejected task was replaced immediately, because the delay
  * applied only to its start; about 30 tasks per second for a missing image.
  */
 import test from 'ava';

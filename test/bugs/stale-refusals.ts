@@ -1,5 +1,5 @@
 /**
- * A store refused requests, or reported that there was nothing to do, based on its local state: a
+ * A store rejected requests, or reported that there was nothing to do, based on its local state: a
  * replaced leader reported outdated conflicts. Found by the control API simulation with the first seed.
  */
 import test from 'ava';
@@ -15,7 +15,7 @@ function idOfWeb(tx: WriteTransaction): string {
   return service.id;
 }
 
-test('a follower neither refuses nor confirms requests', async (t) => {
+test('a follower neither rejects nor confirms requests', async (t) => {
   const world = new ManagerWorld();
   await world.start('m1', { first: true });
   const { store } = await world.leader();

@@ -1,6 +1,6 @@
 /**
- * The charts in `charts/` on real hosts: install, test, upgrade, rollback and uninstall, with the software of Debian's packages. The
- * Redis cluster survives a lost host; PostgreSQL comes back from its own backup.
+ * The charts in `charts/` on real hosts: install, test, upgrade, rollback and uninstall, with software from Debian
+ * packages. The Redis cluster survives a lost host; PostgreSQL is restored from its own backup.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ let folder: string;
 test.before('a lab of three hosts with the images', async () => {
   folder = await mkdtemp(join(tmpdir(), 'charts-'));
   const archive = join(folder, 'images.tar');
-  // Not at the same time: compressing takes all processors, and the hosts would not start.
+  // Not at the same time: compressing uses all CPUs, and the hosts would not start.
   await writeFile(archive, await chartImages());
   lab = await Lab.up('charts', 3, 1);
   const load = async (): Promise<boolean> => {
@@ -54,7 +54,7 @@ const states = async (name: string): Promise<readonly string[]> => {
   return text.trim().split('\n');
 };
 
-/** A release through all its commands. `flags`: for the installation; `change`: a value for the upgrade. */
+/** Takes a release through all chart commands. `flags`: for the installation; `change`: a value for the upgrade. */
 async function lifecycle(
   t: ExecutionContext,
   name: string,
@@ -74,7 +74,7 @@ async function lifecycle(
   t.notRegex(await chart('ls', '-q'), new RegExp(`^${name}$`, 'm'));
 }
 
-test.serial('a Redis cluster creates itself, and is complete again without a host', async (t) => {
+test.serial('a Redis cluster bootstraps itself and recovers from a lost host', async (t) => {
   const name = 'redis-cluster';
   const source = join(charts, name);
   const server = ['exec', `${name}_redis.1`, '--', 'redis-cli'];
@@ -82,14 +82,14 @@ test.serial('a Redis cluster creates itself, and is complete again without a hos
   await chart('install', name, source, '--set', 'nodeTimeout=1000');
   t.regex(await chart('test', name), /: succeeded\n/);
   await ask('-c', 'set', 'greeting', 'hello');
-  // Neither the manager nor the host of the server that is asked.
+  // Pick a host that is neither the manager nor the host of the queried server.
   const first = (await lab.tasks(`${name}_redis`)).find(({ slot }) => slot === 1)?.id ?? '';
   const homes = await lab.runningOf(`${name}_redis`);
   const home = homes.find(({ id }) => id.startsWith(first))?.host;
   const lost = lab.hosts.find((host) => host !== 'host1' && host !== home) ?? 'host3';
   let members = '';
   const idsIn = (text: string): string => (text.match(/^[0-9a-f]{40}/gm) ?? []).toSorted().join();
-  /** Waits until other servers have taken the place of lost ones. */
+  /** Waits until other servers have replaced the lost ones. */
   const completion = async (before: string): Promise<void> => {
     const isComplete = async (): Promise<boolean> => {
       members = await ask('cluster', 'nodes');
@@ -113,7 +113,7 @@ test.serial('a Redis cluster creates itself, and is complete again without a hos
   const isBack = async (): Promise<boolean> =>
     new RegExp(`${lost} +Ready`).test(await lab.tsctl(['node', 'ls']));
   await poll('the host is back', isBack, { deadlineMs });
-  // An upgrade replaces one server after the other. This one is undone when it has come to the second.
+  // An upgrade replaces one server at a time. This one is rolled back when it reaches the second.
   await chart('upgrade', '-d', name, source, '--reuse-values', '--set', 'config=maxmemory 100mb');
   const isUnderWay = async (): Promise<boolean> =>
     idsIn(await ask('cluster', 'nodes')) !== idsIn(members);
@@ -136,11 +136,11 @@ test('web serves its pages on every node', async (t) => {
   });
 });
 
-test('counter counts in Redis, whichever replica answers', async (t) => {
+test('counter keeps its count in Redis, whichever replica responds', async (t) => {
   await lifecycle(t, 'counter', ['--set', 'port=8082'], 'replicas=2');
 });
 
-test('registry takes charts from users that have logged in', async (t) => {
+test('registry accepts charts from logged-in users', async (t) => {
   const { key, cert } = makeCertificate('IP:127.0.0.1');
   const users = await run(['htpasswd', '-Bbn', 'ann', 'secret']);
   for (const [name, text] of Object.entries({ key, cert, users }))
@@ -162,7 +162,7 @@ test('registry takes charts from users that have logged in', async (t) => {
   });
 });
 
-test('PostgreSQL comes back from its own backup', async (t) => {
+test('PostgreSQL is restored from its own backup', async (t) => {
   await writeFile(join(folder, 'password'), 'a$b"c\n');
   const source = join(charts, 'postgres');
   const flags = ['--set-file', `password=${join(folder, 'password')}`, '--set', 'database=shop'];
@@ -187,7 +187,7 @@ test('PostgreSQL comes back from its own backup', async (t) => {
   await lab.tsctl(['volume', 'rm', 'postgres_data'], { deadlineMs });
   await chart('install', 'postgres', source, ...flags, '--set', 'restore=latest');
   t.is(await sql('SELECT sum(id) FROM orders'), '500500\n');
-  // The password is not stored with the release, and stays.
+  // The password is not stored with the release, but survives the upgrade.
   await chart('upgrade', 'postgres', source, '--reuse-values', '--set', 'restore=');
   t.notRegex(await lab.tsctl(['stack', 'history', 'postgres', '--format', 'json']), /a\$b/);
   t.regex(await chart('test', 'postgres'), /test-query: succeeded/);

@@ -14,7 +14,7 @@ import { poll } from '#test/_support/poll';
 import { webServer } from '#test/_support/requests';
 
 const port = 8080;
-/** Full path: a directory of npm in PATH may contain another program of that name. */
+/** Full path: an npm directory in PATH may contain another program of that name. */
 const nft = '/usr/sbin/nft';
 
 let lab: Lab;
@@ -270,7 +270,7 @@ test.serial('an unresponsive name server is reported', async (t) => {
   await healthy(t);
 });
 
-test.serial('a node that does not answer in time is reported', async (t) => {
+test.serial('a node that does not respond in time is reported', async (t) => {
   repair = () => lab.fault('cont', 'host3');
   await lab.fault('stop', 'host3');
   const [problem] = await problems(

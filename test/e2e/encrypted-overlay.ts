@@ -1,5 +1,5 @@
 /**
- * Encrypted networks on real hosts with real containers: traffic between tasks never leaves a host unencrypted, also during
+ * Encrypted networks on real hosts with real containers: traffic between tasks never leaves a host unencrypted, even during
  * key rotation and when wireguard-go or an agent is killed. The tests run in order on one lab.
  */
 import { readFileSync } from 'node:fs';
@@ -261,7 +261,7 @@ async function forge(vni: number, ports: readonly number[]): Promise<number> {
   return sixes;
 }
 
-test.serial('a deleted key is replaced at once', async (t) => {
+test.serial('a deleted key is replaced immediately', async (t) => {
   const [from, to] = [await placeOn('host1'), await placeOn('host3')];
   const before = await keysOf('host3');
   const counted = pings(from, to, 750, 0.02);

@@ -1,5 +1,5 @@
 /**
- * Tasks on hosts with other firewalls: all network paths of tasks keep working. One lab, one firewall after the other.
+ * Tasks on hosts with other firewalls: all network paths of tasks keep working. One lab, one firewall at a time.
  */
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';
@@ -169,7 +169,7 @@ test.serial('tasks are reachable again after all rules of a host were flushed', 
   await pathsAreOpen(t, 'a reload of nftables');
 });
 
-test.serial('tasks are reachable with ufw, also after a reload', async (t) => {
+test.serial('tasks are reachable with ufw, even after a reload', async (t) => {
   await onAll(ufwStart);
   await pathsAreOpen(t, 'ufw');
   await onAll(ufwReload);
@@ -177,7 +177,7 @@ test.serial('tasks are reachable with ufw, also after a reload', async (t) => {
   await onAll(ufwStop);
 });
 
-test.serial('tasks are reachable with firewalld, also after a reload', async (t) => {
+test.serial('tasks are reachable with firewalld, even after a reload', async (t) => {
   await onAll(firewalldStart);
   await pathsAreOpen(t, 'firewalld');
   await onAll(firewalldReload);

@@ -1,6 +1,6 @@
 /**
  * The first application of Docker's tutorial, a page counter with Flask and Redis: built here, deployed with one command on
- * three hosts, and still right after one of them is lost.
+ * three hosts, and still correct after one of them is lost.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -73,7 +73,7 @@ registerLabCleanup(
   () => rm(folder, { recursive: true, force: true }),
 );
 
-/** Images of the builders in a place of their own. */
+/** Makes the builders store their images in a separate directory. */
 async function builderSettings(): Promise<Readonly<Record<string, string>>> {
   const settings = join(folder, 'storage.conf');
   const places = ['graphroot', 'runroot'].map((name) => `${name} = "${join(folder, name)}"`);
@@ -85,7 +85,7 @@ async function builderSettings(): Promise<Readonly<Record<string, string>>> {
   };
 }
 
-test('the counter is deployed with one command, and right after the loss of a host', async (t) => {
+test('the counter is deployed with one command, and stays correct after the loss of a host', async (t) => {
   const env = await builderSettings();
   const base = join(folder, 'python.tar');
   await writeFile(base, await chartImages(['flask']));

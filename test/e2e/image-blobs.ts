@@ -54,7 +54,7 @@ if (missing !== undefined)
 else if (runsInOwnNamespaces(test, import.meta.url)) {
   const { agentOpened } = commonAgent(test);
 
-  test('layers are sent from any offset, and manifests only of images from archives', async (t) => {
+  test('layers are sent from any offset, and manifests only for images loaded from archives', async (t) => {
     const agent = await agentOpened;
     const built = await image('loaded:1');
     const { images, sharing } = agent.runtime;

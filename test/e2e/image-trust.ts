@@ -18,7 +18,7 @@ import { busyboxImage } from '../../scripts/busybox-image.ts';
 
 const missing = whyNoContainerd();
 
-/** busybox with a file `mark` in a layer of its own. */
+/** busybox with a file `mark` in a separate layer. */
 const marked = (content: string, name: string): Promise<BuiltImage> => {
   const base = busyboxImage([name]);
   const mark = { kind: 'file', path: 'mark', content } as const;
@@ -40,7 +40,7 @@ if (missing !== undefined)
 else if (runsInOwnNamespaces(test, import.meta.url)) {
   const { opened, agentOpened } = commonAgent(test);
 
-  test('an image that claims the layers of another one is refused, and the other one stays intact', async (t) => {
+  test('an image that claims the layers of another one is rejected, and the other one stays intact', async (t) => {
     const running = await agentOpened;
     const honest = await marked('honest', 'honest:1');
     const evil = await marked('evil', 'evil:1');

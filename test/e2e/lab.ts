@@ -94,7 +94,7 @@ test.serial('exec forwards arguments, exit codes and standard input', async (t) 
 });
 
 test.serial(
-  'fault kill ends all processes of a host, and start boots it with its files',
+  'fault kill stops all processes on a host, and start boots it with its files',
   async (t) => {
     const sleeper = await exec(
       'e2e-one',

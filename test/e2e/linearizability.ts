@@ -106,7 +106,7 @@ function clientOf(
 
 const neverAborted = new AbortController().signal;
 
-/** The host of the manager that believes to be the leader. */
+/** The host of the manager that believes it is the leader. */
 async function leaderOf(managers: readonly ManagerApi[]): Promise<string | undefined> {
   const infos = await Promise.allSettled(managers.map((manager) => manager.info()));
   const at = infos.findIndex((one) => one.status === 'fulfilled' && one.value.isLeader);

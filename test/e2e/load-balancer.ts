@@ -64,7 +64,7 @@ if (runsInOwnNamespaces(test, import.meta.url)) {
             // Backends are picked at random: fewer than 5 of 60 for one of three is practically impossible.
             for (const count of Object.values(served)) t.true(count >= 5, JSON.stringify(served));
           }
-      // So does a node without a task.
+      // The port also works on a node without a task.
       await lab.open(['y', 'y2'], { ports });
       const answers = await lab.call('C', 'tcp', nodeAddress('A').v4, 8080, 20);
       t.deepEqual(Object.keys(counts(t, answers, client.v4)).length, 2);
@@ -203,7 +203,7 @@ if (runsInOwnNamespaces(test, import.meta.url)) {
     }
   });
 
-  test.serial('a service without a serving task refuses connections at once', async (t) => {
+  test.serial('a service without a serving task refuses connections immediately', async (t) => {
     await lab.open([], { ports: [port(8080)] });
     for (const [from, to, at] of [
       ['z', vip.v4, 80],
@@ -249,7 +249,7 @@ if (runsInOwnNamespaces(test, import.meta.url)) {
   );
 
   test.serial(
-    'a running task whose node was given up can finish its responses, then clients get a reset',
+    'a running task whose node was declared down can finish its responses, then clients get a reset',
     async (t) => {
       await lab.open(['y'], { ports: [port(8080)] });
       const held = lab.caller('C', 'hold', nodeAddress('A').v4, 8080);

@@ -188,7 +188,7 @@ test.serial('writes fail without a majority, and containers keep running', async
   t.deepEqual(await lab.awaitRunning('steady', 3), before);
 });
 
-test.serial('jobs run exactly as often as they must when the leader is killed', async (t) => {
+test.serial('jobs run the exact number of times when the leader is killed', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'tessera-jobs-'));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
   const lines = async (name: string): Promise<readonly string[]> => {

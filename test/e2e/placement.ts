@@ -118,7 +118,7 @@ test.serial(
   },
 );
 
-test.serial('a budget of 0 blocks a drain, unless with --ignore-budgets', async (t) => {
+test.serial('a budget of 0 blocks a drain, unless --ignore-budgets is set', async (t) => {
   await create('kept', '--replicas', '3', '--max-unavailable', '0');
   const before = idsOn(await lab.awaitRunning('kept', 3), 'host3');
   t.is(before.length, 1);

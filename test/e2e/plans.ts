@@ -1,4 +1,4 @@
-/** Plans on real hosts: what a dry run says, what then happens, and plans that others have made obsolete. */
+/** Plans on real hosts: what a dry run predicts, what actually happens, and plans made stale by other changes. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -64,7 +64,7 @@ async function planned(result: Promise<CommandResult>): Promise<Readonly<Record<
   return Object.fromEntries(tasks.map((task) => [task.name, task.toHostname]));
 }
 
-test.serial('tasks run where the plan of their deployment has said', async (t) => {
+test.serial('tasks run where the deployment plan predicted', async (t) => {
   const first = await planned(stack({}, '--dry-run', '--format', 'json'));
   t.is(Object.keys(first).length, 5);
   t.is((await stack({})).code, 0);
@@ -77,7 +77,7 @@ test.serial('tasks run where the plan of their deployment has said', async (t) =
   t.deepEqual(await places(), { ...first, ...next });
 });
 
-test.serial('a plan is applied as long as it is true', async (t) => {
+test.serial('a plan is applied only while it is still accurate', async (t) => {
   const path = join(folder, 'shop.plan');
   const plan = (): Promise<CommandResult> => stack({ LEVEL: 'trace' }, '--plan-out', path);
   t.is((await plan()).code, 2);

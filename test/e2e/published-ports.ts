@@ -181,7 +181,7 @@ async function loadBadImage(folder: string, name: string): Promise<void> {
 }
 
 test.serial(
-  'slow starts, a rotated secret, scaling and a bad image that is rolled back cost no request',
+  'slow starts, a rotated secret, scaling and a bad image that is rolled back lose no requests',
   async (t) => {
     t.timeout(360_000);
     const check = ['--health-http', '/cgi-bin/health', '--health-interval', '1s'];
@@ -196,7 +196,7 @@ test.serial(
     const secret = ['--secret', 'pass'];
     await create('slow', [...published, ...secret, ...update, ...check, ...start], slowWebServer);
     const load = new Load({ targets: addresses, port: slowPort, width: 8, perSecond: 400 });
-    // These are open when their task has to leave.
+    // These requests are in flight when their task is told to stop.
     const path = '/cgi-bin/long';
     const long = new Load({ targets: addresses, port: slowPort, width: 6, perSecond: 10, path });
     const ask = 'wget -qO /dev/null http://slow || echo failed; n=$((n + 1)); sleep 0.05';

@@ -167,7 +167,7 @@ test.serial('six servers with fixed addresses form a cluster', async (t) => {
   await lab.tsctl([...create, 'redis:7', ...server], { deadlineMs: 120_000 });
   const all = await awaitSix();
   // redis-cli does not know the hosts. It makes masters of the first half of the list, and replicas of the
-  // second half, shifted by one: in this order, each replica is on another host than its master.
+  // second half, shifted by one: in this order, each replica is on a different host from its master.
   const turns = [0, 1].flatMap((turn) => lab.hosts.flatMap((host) => on(all, host)[turn] ?? []));
   t.is(turns.length, 6, 'two on each host');
   const listed = turns.map(({ address }) => `${address}:6379`);

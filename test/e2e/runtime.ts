@@ -144,7 +144,7 @@ else if (runsInOwnNamespaces(test, import.meta.url, { variants: ['crun', 'runc']
     t.is(readFileSync(join(source, 'out'), 'utf8'), 'x\n');
   });
 
-  test('containers of one task share a shim and may end at different times', async (t) => {
+  test('containers of one task share a shim and may exit at different times', async (t) => {
     const agent = await agentOpened;
     const taskId = `shared${process.pid}`;
     const first = shellPlan('sleep 1000', { taskId, containerName: 'init' });

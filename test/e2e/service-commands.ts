@@ -34,7 +34,7 @@ function openFiles(): number {
   return pids.reduce((sum, pid) => sum + readdirSync(`/proc/${pid}/fd`).length, 0);
 }
 
-/** Runs `act` `count` times, four at once. */
+/** Runs `act` `count` times, four at a time. */
 async function times(count: number, act: () => Promise<void>): Promise<void> {
   const one = async (from: number): Promise<void> => {
     for (let i = from; i < count; i += 4) await act();
@@ -108,7 +108,7 @@ test.serial('logs -f shows each line once when the leader is killed', async (t) 
   const leader = nodes.find((node) => node.managerStatus?.isLeader === true);
   t.truthy(leader, status);
   new LabFaults(lab).signal(leader?.description.hostname ?? '', 'SIGKILL');
-  // Lines that were under way may still arrive, and the next commands need this daemon.
+  // Lines that were in transit may still arrive, and the next commands need this daemon.
   await poll('the daemon is back', async () => (await lab.tryTsctl(['node', 'ls'])).code === 0);
   const last = reader.lines().length;
   await poll('lines after the failover', () => reader.lines().length > last + 100);
@@ -133,7 +133,7 @@ test.serial('logs -f includes tasks that are created later', async (t) => {
   t.false(reader.lines().some((line) => line.includes('cut off')));
 });
 
-test.serial('after rm the name and port can be used again at once', async (t) => {
+test.serial('after rm the name and port can be reused immediately', async (t) => {
   const shape = ['--publish', 'mode=host,published=8090,target=80', '--name', 'again'];
   const create = ['service', 'create', '-q', '--mode', 'global', ...shape, 'busybox:latest'];
   const run = ['httpd', '-f', '-p', '80'];
@@ -186,7 +186,7 @@ test.serial('an image with a non-root user can write to named and anonymous volu
 });
 
 test.serial(
-  'init containers run first, and a sidecar serves all containers to the end',
+  'init containers run first, and a sidecar serves all containers until they exit',
   async (t) => {
     const file = `
 name: served

@@ -105,7 +105,7 @@ else if (runsInOwnNamespaces(test, import.meta.url, { variants: ['crun', 'runc']
     await agent.runtime.remove(plan.id, noAbort);
   });
 
-  test('the last output of a container is in its log even if it is removed at once', async (t) => {
+  test('the last output of a container is in its log even if it is removed immediately', async (t) => {
     const agent = await agentOpened;
     const lines = 20_000;
     const plan = afterSignal(`seq 1 ${lines}; exec seq 1 ${lines} >&2`);

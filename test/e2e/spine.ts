@@ -216,7 +216,7 @@ test.serial('a missing image is reported in the error of the task', async (t) =>
 });
 
 test.serial(
-  'a join with an invalid token is refused, and can be repeated with the right one',
+  'a join with an invalid token is rejected, and can be repeated with the right one',
   async (t) => {
     const worker = (await lab.tsctl(['join-token', '-q', 'worker'])).trim();
     await lab.exec('host2', ['tsctl', 'leave', '--force']);

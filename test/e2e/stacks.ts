@@ -98,7 +98,7 @@ test.serial('an update replaces only what has changed', async (t) => {
   t.not(await newestTask('shop_web'), web);
 });
 
-test.serial('an update that fails goes back by itself, and says why', async (t) => {
+test.serial('a failed update rolls back automatically and reports why', async (t) => {
   const { code, stderr } = await deploy({ PAGE: '3', COMMAND: 'sh -c "echo no licence; exit 3"' });
   t.is(code, 1);
   t.regex(stderr, /no licence/);
@@ -106,14 +106,14 @@ test.serial('an update that fails goes back by itself, and says why', async (t) 
   t.is(await page('host2'), 'page 2');
 });
 
-test.serial('rollback returns to the earlier page', async (t) => {
+test.serial('rollback restores the previous page', async (t) => {
   await lab.tsctl(['stack', 'rollback', 'shop'], { deadlineMs });
   t.is(await page('host1'), 'page 1');
   await lab.tsctl(['service', 'scale', 'shop_web=3']);
   t.is((await lab.awaitRunning('shop_web', 3)).length, 3);
 });
 
-test.serial('after rm the same stack can be deployed at once, with its data', async (t) => {
+test.serial('after rm the same stack can be redeployed immediately, with its data', async (t) => {
   const before = await visits();
   await lab.tsctl(['stack', 'rm', 'shop'], { deadlineMs });
   t.deepEqual(await lab.running(), []);

@@ -96,7 +96,7 @@ test.serial('data on the fast path arrives unchanged', async (t) => {
   }
 });
 
-test.serial('a source port that is reused at once reaches the new destination', async (t) => {
+test.serial('a source port that is reused immediately reaches the new destination', async (t) => {
   const server = start(to, sink);
   t.teardown(() => void server.kill('SIGKILL'));
   await once(server.stdout, 'data');
@@ -115,7 +115,10 @@ test.serial('a source port that is reused at once reaches the new destination', 
   }
 });
 
-/** Sends for half a second from one source port, then waits for the reply. The server closes first, so the port is free at once. */
+/**
+ * Sends for half a second from one source port, then waits for the reply. The server closes first, so the port is free
+ * immediately.
+ */
 const caller = (target: string): string => `
 const to = { host: '${target}', port: ${port}, localPort: 20_002 };
 const socket = require('node:net').connect(to, () => {

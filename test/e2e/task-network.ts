@@ -88,7 +88,7 @@ if (runsInOwnNamespaces(test, import.meta.url)) {
   ): Promise<NetworkAttachment> =>
     networks.attach({ taskId, hostname: 'x', mode: 'bridge', networks: [], ports }, signal);
 
-  /** As for a task that runs: its published ports are open. */
+  /** Attaches a task and opens its published ports, as for a running task. */
   const publish = async (
     networks: BridgeNetworks,
     ports: readonly PortConfig[],
@@ -225,7 +225,7 @@ if (runsInOwnNamespaces(test, import.meta.url)) {
     t.deepEqual(await networks.list(signal), []);
   });
 
-  test.serial('a restarted agent knows the attachments and repairs damage', async (t) => {
+  test.serial('a restarted agent recovers the attachments and repairs damage', async (t) => {
     const before = open();
     await before.start(signal);
     const task = await publish(before, [port(8086)]);

@@ -1,5 +1,5 @@
 /**
- * Hosts are upgraded from the released version one after the other, while clients send requests, users change the
+ * Hosts are upgraded from the released version one at a time, while clients send requests, users change the
  * cluster, and the leader is killed. SEED=n chooses the order.
  */
 import { readFileSync } from 'node:fs';
@@ -94,7 +94,7 @@ async function areAllReady(): Promise<boolean> {
   return good.length === hostCount;
 }
 
-/** Waits until another tesserad than `old` runs on the host. */
+/** Waits until a tesserad other than `old` runs on the host. */
 async function restarted(host: string, old: number): Promise<void> {
   const line = new ManagerApi(host, lab.socketOf(host), 2_000);
   await poll(
@@ -128,7 +128,7 @@ async function inside({ host, id }: RuntimeTask, script: string): Promise<string
   return await lab.exec(host, [...exec, 'sh', '-c', script]);
 }
 
-/** Sends requests to the virtual address of `web`; a line in a file for each. */
+/** Sends requests to the virtual address of `web`; logs one line per request to a file. */
 const client = `trap 'exit 0' TERM
 until address=$(nslookup -type=a web | sed -n 's/^Address: //p') && [ -n "$address" ]; do sleep 0.5; done
 while :; do
@@ -146,7 +146,7 @@ interface Requests {
   readonly failures: readonly string[];
 }
 
-/** Of each client. */
+/** The requests of each client task. */
 async function requestsOfTasks(): Promise<readonly Requests[]> {
   const count = 'cat /tmp/answered 2>/dev/null | wc -l; cat /tmp/failed 2>/dev/null; true';
   const clients = await lab.runningOf('client');
@@ -165,7 +165,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 
-/** Networks and services in the store of the leader, which backups are taken of. */
+/** Networks and services in the leader's store, read from a backup. */
 async function stored(): Promise<readonly string[]> {
   const path = join(lab.stateOf('host1'), 'cluster.tsbackup');
   await poll('a backup', async () => {
@@ -181,7 +181,7 @@ async function stored(): Promise<readonly string[]> {
 
 test.serial('services run on the released version', async (t) => {
   t.log(`SEED=${seed} node_modules/.bin/ava --config e2e.config.js test/e2e/upgrade.ts`);
-  // On a busy test machine a program takes seconds to start; its node must not be given up meanwhile.
+  // On a busy test machine a program takes seconds to start; its node must not be marked down in the meantime.
   await lab.tsctl(['cluster', 'update', '--dispatcher-heartbeat', '60s']);
   await lab.tsctl(['network', 'create', '--opt', 'encrypted', 'front']);
   const create = ['service', 'create', '--network', 'front', '--name'];
@@ -213,7 +213,7 @@ test.serial('no request and no acknowledged write is lost when hosts are upgrade
     t.log(`${Math.round(performance.now() - startedAt)} ms: ${what}`);
   const leaders = new Set<string>();
   const order = shuffled(lab.hosts);
-  // In the middle: some managers are of each version.
+  // Halfway through: the managers run mixed versions.
   const killedBefore = order.filter((host) => isManager(host))[1 + random.below(2)];
   for (const host of order) {
     const leading = await poll('there is a leader', leader);
@@ -255,7 +255,7 @@ test.serial('all managers have the same state', async (t) => {
   for (const other of others) t.deepEqual(other, first);
 });
 
-test.serial('a worker goes back to the released version and keeps its containers', async (t) => {
+test.serial('a worker downgraded to the released version keeps its containers', async (t) => {
   await replace('host5', released);
   await poll('all nodes are ready', areAllReady, patient);
   t.deepEqual(idsOf(await lab.running()), containers);

@@ -1,4 +1,4 @@
-/** PostgreSQL with a volume of the cluster: its data follows it to other hosts, and comes back from a backup. */
+/** PostgreSQL with a cluster volume: its data follows it to other hosts, and is restored from a backup. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
@@ -24,7 +24,7 @@ test.before('a lab of three hosts with the PostgreSQL image', async () => {
 
 registerLabCleanup(test, () => lab);
 
-/** One statement in a session of its own; undefined if it was not acknowledged. */
+/** Runs one statement in a new session; undefined if it was not acknowledged. */
 async function sql(statement: string): Promise<string | undefined> {
   const options = ['-h', address, '-U', 'postgres', '-d', 'postgres', '-qAtc', statement];
   const env = { ...process.env, PGCONNECT_TIMEOUT: '2' };
@@ -37,7 +37,7 @@ const hostOf = async (): Promise<string> => {
   return task?.host ?? '';
 };
 
-/** Inserts numbers one after the other until `stop`. */
+/** Inserts numbers sequentially until `stop`. */
 class Writer {
   readonly acknowledged: number[] = [];
   longestGapMs = 0;
@@ -97,7 +97,7 @@ test.serial('node drain moves the database with every acknowledged row', async (
 });
 
 test.serial(
-  'after the loss of its host the database waits, and comes back from a backup',
+  'after the loss of its host the database waits, and is restored from a backup',
   async (t) => {
     const archive = join(labsRoot, lab.name, 'db.tar.gz');
     const writer = new Writer(100_000);

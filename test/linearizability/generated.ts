@@ -58,7 +58,7 @@ interface Running {
   output: RegisterOutput | undefined;
 }
 
-/** Calls, effects and ends in random order; some ends and effects never happen. */
+/** Calls, effects and returns in random order; some returns and effects never happen. */
 function aHistory(random: Random, length: number): RegisterOperation[] {
   const register = new PlainRegister();
   const clients: (Running | undefined)[] = Array.from({ length: clientCount });
@@ -143,7 +143,7 @@ test('a stale read is detected', (t) => {
     );
     if (before?.end.kind !== 'ok') continue;
     planted++;
-    // Called after the end of the update, but returned the value before it.
+    // Called after the update returned, but returned the value before it.
     const at = endOf(update);
     const stale: RegisterOperation = {
       object: 'web',

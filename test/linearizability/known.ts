@@ -30,7 +30,7 @@ const value = (text: string, version: number): RegisterOutput => ({
 const leaving = (text: string): RegisterOutput => ({ kind: 'leaving', value: text });
 const refused = (code: RefusalCode): RegisterOutput => ({ kind: 'refused', code });
 
-/** An operation from its call to its end; without an end its outcome is unknown. */
+/** An operation from its call to its return; without a return its outcome is unknown. */
 function op(
   callAt: number,
   at: number | undefined,

@@ -11,7 +11,7 @@ import { check } from './sim-failure.ts';
 const { READY, RUNNING, COMPLETE, ASSIGNED } = TaskState;
 
 /**
- * The state that all managers agreed on, rebuilt from the commits of whoever applies them first.
+ * The state that all managers agreed on, rebuilt from each commit as the first manager applies it.
  */
 export class ClusterChecker {
   readonly nodes = new Map<string, Node>();
@@ -52,7 +52,7 @@ export class ClusterChecker {
     };
   }
 
-  /** An entry that no other manager has applied yet; never the difference to a snapshot. */
+  /** An entry that no other manager has applied yet; never a diff from restoring a snapshot. */
   #first(commit: Commit): void {
     this.#version = commit.version;
     if (commit.events.length > 0)
@@ -182,7 +182,7 @@ export class ClusterChecker {
   }
 }
 
-/** A hash over all objects of one store, whatever the order in which they came. */
+/** A hash over all objects of one store, independent of insertion order. */
 class StateHash {
   readonly #objects = new Map<string, number>();
   value = 0;

@@ -168,7 +168,7 @@ export function simTransport(
       const receiver = target?.process;
       receiver?.deliver(() => {
         const { caller } = callerContext(host);
-        // As on a real link, the sender does not notice that the message was refused.
+        // As on a real link, the sender does not notice that the message was rejected.
         try {
           target?.manager?.handlers.raftTransport.receive({ messages: [toWire(message)] }, caller);
         } catch (error) {

@@ -59,7 +59,7 @@ export class ClusterGoal {
   #wrongService(service: Service): string | undefined {
     if (service.isRemoving) return 'not removed yet';
     const isReplicated = service.spec?.mode?.kind === 'replicated';
-    // That of a global service may wait for a lost node.
+    // A global service's update may wait for a lost node.
     if (isReplicated && service.updateStatus?.state === UpdateState.UPDATING)
       return 'it is being updated';
     const tasks = [...this.#checker.tasks.values()].filter(

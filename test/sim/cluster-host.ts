@@ -44,12 +44,12 @@ export interface HostOptions {
   readonly managerAddresses: readonly string[];
   /** Whether it accepts tasks; default true. */
   readonly hasAgent?: boolean;
-  /** Default: all of them. */
+  /** Default: all loops. */
   readonly loops?: ManagerOptions['loops'];
   readonly raft?: NonNullable<ManagerOptions['raft']>;
   /** How many commits its store keeps for watches that resume. */
   readonly keep?: NonNullable<ManagerOptions['keep']>;
-  /** Makes the manager of each start; default: today's. */
+  /** Creates the manager at each start; default: the current version. */
   readonly makeManager?: (options: ManagerOptions) => Manager;
   /** The daemon stopped because of an error. */
   readonly onFailed: (host: SimHost, error: unknown) => void;
@@ -75,7 +75,7 @@ export class SimHost {
   readonly #options: HostOptions;
   readonly #disks: Readonly<Record<'member' | 'raft', MemoryDisk>>;
   #addresses: readonly string[];
-  /** Wall clocks differ, in two of three hosts by up to 3 s. */
+  /** Wall clock skew: up to 3 s, on two out of three hosts. */
   readonly #skewMs: number;
   #boots = 0;
   #isLost = false;

@@ -16,17 +16,17 @@ import { check } from './sim-failure.ts';
 /** Faults make tasks fail, but never the job. */
 const backoffLimit = 1_000_000;
 
-/** A job instead of this service, for one in three; some run every few seconds. */
+/** Turns one in three services into a job; some run every few seconds. */
 export function jobFor(spec: ServiceSpec, random: Random): ServiceSpec | undefined {
   const [first] = spec.task?.containers ?? [];
-  // A run that starts while the final state is checked is RUNNING at once.
+  // A run that starts while the final state is checked is RUNNING immediately.
   const { readiness: _, ...container } = first ?? ContainerSpec.create();
   if (random.below(3) !== 0 || spec.task === undefined || first === undefined) return undefined;
   const completions = 1 + random.below(5);
   const replicatedJob = ReplicatedJobMode.create({ completions, maxConcurrent: random.below(3) });
   const isGlobal = random.below(4) === 0;
   const env = [...container.env, `SIM_EXIT_AFTER_MS=${10 + random.below(3_000)}`];
-  // Without overlaps: a run may take longer than the time to the next one.
+  // Without overlaps: a run may take longer than the schedule interval.
   const times = { cron: '*/7 * * * * *', concurrency: ConcurrencyPolicy.FORBID };
   const schedule = random.below(3) === 0 ? JobSchedule.create(times) : undefined;
   return {
@@ -81,7 +81,7 @@ const sameRun = ({ tasks }: State, task: Task): readonly Task[] =>
     ({ serviceId, jobRun }) => serviceId === task.serviceId && jobRun === task.jobRun,
   );
 
-/** A slot gets a task only if none has completed, and none is meant to. */
+/** A slot gets a task only if it has no completed task and no live one. */
 function checkNewTask(state: State, task: Task, changed: ReadonlySet<string>): void {
   const what = `${task.serviceName} run ${task.jobRun} slot ${placeOf(task)}`;
   const others = sameRun(state, task).filter(
@@ -103,7 +103,7 @@ function checkLimit(state: State, task: Task, service: Service | undefined): voi
   check(live <= atOnce, () => `${task.serviceName} runs ${live} of at most ${atOnce} tasks`);
 }
 
-/** Runs are numbered without gaps, have one start per time, and end once. */
+/** Runs are numbered without gaps, start once per scheduled time, and end once. */
 function checkRuns(old: Service, { jobStatus, spec }: Service): void {
   const before = old.jobStatus;
   if (before === undefined || jobStatus === undefined || before === jobStatus) return;

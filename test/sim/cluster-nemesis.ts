@@ -54,7 +54,7 @@ export class Nemesis {
     }
   }
 
-  /** Hosts are cut off for longer than the leases of their tasks, and their agents may die meanwhile. */
+  /** Hosts are cut off for longer than the leases of their tasks, and their agents may die in the meantime. */
   async #cutOff(random: Random): Promise<void> {
     const { clock, network, hosts } = this.#world;
     while (this.#world.isChaos) {

@@ -124,7 +124,7 @@ export class ClusterNetwork {
   }
 
   /**
-   * The process of `host` ended: its connections are reset, or, when it lost power, fall silent.
+   * The process on `host` exited: its connections are reset, or, when it lost power, stop responding.
    */
   reset(host: string, isSilent: boolean): void {
     const error = new ClusterError('UNAVAILABLE', `connection to ${host} reset`);

@@ -10,7 +10,7 @@ export const networkNames = ['front', 'back'] as const;
 export const newNetworks = (): readonly Network[] =>
   networkNames.map((name) => Network.create({ id: name, spec: NetworkSpec.create({ name }) }));
 
-/** None, one or both. */
+/** None, one or both of the networks. */
 export const someNetworks = (random: Random): readonly NetworkAttachmentConfig[] =>
   networkNames
     .filter(() => random.below(2) === 0)

@@ -1,4 +1,4 @@
-/** Which tasks are ready is decided here, so that every route to a task can be compared with it. */
+/** Decides which tasks are ready, so that every route to a task can be checked against its readiness. */
 import type { Ms, Random } from '#lib';
 import { Availability, HealthCheck, TaskState } from '#proto';
 import type { Node, Task } from '#proto';
@@ -72,7 +72,7 @@ export class ReadinessTruth {
     hosts: readonly SimHost[],
     { tasks, nodes }: ClusterState,
   ): Promise<void> {
-    // A drained node may keep tasks for the budget of their service. One that is not ready costs none, and leaves.
+    // A drained node may keep tasks because of their disruption budget. Unready tasks use no budget and are evicted.
     const isStaying = (id: string): boolean =>
       nodes.get(tasks.get(id)?.nodeId ?? '')?.spec?.availability !== Availability.DRAIN;
     const isRouted = (id: string): boolean => hosts.some((host) => routedBy(host).has(id));

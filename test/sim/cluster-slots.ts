@@ -1,4 +1,4 @@
-/** Never two tasks of a slot that may have only one: checked whenever a container starts on any host. */
+/** An at-most-one slot never has two running tasks: checked whenever a container starts on any host. */
 import type { Random } from '#lib';
 import { StartOrder } from '#proto';
 import type { SimHost } from './cluster-host.ts';
@@ -11,7 +11,7 @@ export const someSlotSettings = (isReplicated: boolean, random: Random) => ({
   startOrder: random.below(4) === 0 && isReplicated ? StartOrder.ORDERED : StartOrder.PARALLEL,
 });
 
-/** `fail`: an exception would only make the agent try again. */
+/** Reports through `fail`, because an exception would only make the agent retry. */
 export function watchSlots(hosts: readonly SimHost[], fail: (what: string) => void): void {
   for (const host of hosts) {
     const { runtime } = host;

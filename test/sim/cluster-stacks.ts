@@ -1,6 +1,6 @@
 /**
- * A user who deploys, rolls back and removes a stack during faults. All services and the secret of a revision name its
- * number, so every commit tells whether a revision is there as a whole.
+ * A user who deploys, rolls back and removes a stack during faults. All services and the secret of a revision contain its
+ * number, so every commit shows whether a revision was applied atomically.
  */
 import { ClusterError, messageOf, withDeadline } from '#lib';
 import type { Random } from '#lib';
@@ -36,7 +36,7 @@ const secretName = 'shop_key';
 const callDeadlineMs = 5_000;
 const { HEALTHY, STARTED } = DependencyCondition;
 
-/** Services of a version: all have its number in their environment. `isBroken`: one of them ends right after its start. */
+/** Services of a version: all have its number in their environment. `isBroken`: one of them exits right after it starts. */
 function specOf(version: number, isBroken: boolean, random: Random): StackSpec {
   const names = ['shop_a', 'shop_b', 'shop_c', 'shop_d'].filter(() => random.below(3) > 0);
   const broken = isBroken ? random.below(Math.max(1, names.length)) : -1;
@@ -87,14 +87,14 @@ export interface StoredStacks {
 const versionOf = (spec: ServiceSpec | undefined): string | undefined =>
   spec?.task?.containers[0]?.env.find((line) => line.startsWith('VERSION='));
 
-/** Whether nothing of it should be there, now or soon. */
+/** Whether the stack's objects are removed or about to be. */
 const isGoing = ({ status, revision, deployment }: Stack): boolean =>
   status?.state === StackState.REMOVING ||
   (status?.state === StackState.FAILED &&
     status.failedRevision === revision &&
     deployment?.keepsFailed !== true);
 
-/** After every commit the services and the secret are those of the stack's revision, all of them. */
+/** After every commit the services and the secret match the stack's revision exactly. */
 export function checkStacks(state: StoredStacks): void {
   const services = new Map([...state.services.values()].map((one) => [one.spec?.name ?? '', one]));
   for (const stack of state.stacks.values()) {
@@ -187,7 +187,7 @@ export class StackUser {
   }
 
   /**
-   * Without faults every deployment ends, and one that is broken is rolled back. Faults may have hidden that, or made a
+   * Without faults every deployment finishes, and a broken one is rolled back. Faults may have hidden that, or made a
    * rollback fail: the next deployment repairs it.
    */
   async settle(state: StoredStacks, withinMs: number): Promise<void> {

@@ -34,7 +34,7 @@ interface Known {
   isRemoved: boolean | undefined;
   /** Whether its creation was acknowledged. */
   isCreated: boolean;
-  /** How often it was created or updated: each time a job runs. */
+  /** How often it was created or updated; a job runs once for each. */
   readonly runs: { done: number; unknown: number };
 }
 
@@ -73,7 +73,7 @@ export class ClusterUser {
     }
   }
 
-  /** Ends the schedules of all jobs, so that the cluster can come to rest; retries until this succeeds. */
+  /** Ends the schedules of all jobs, so that the cluster can settle; retries until this succeeds. */
   async suspendJobs(): Promise<void> {
     const suspend = async (
       control: ManagerHandlers['control'],
@@ -243,7 +243,7 @@ export class ClusterUser {
       control.removeService(wire.RemoveServiceRequest.create({ ref: name }), context),
     );
     if (outcome === 'done') known.isRemoved = true;
-    // Refused while the network is in use.
+    // Rejected while the network is in use.
     await this.#call('network rm net1', (control, context) =>
       control.removeNetwork(wire.RemoveNetworkRequest.create({ ref: 'net1' }), context),
     );

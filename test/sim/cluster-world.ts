@@ -53,7 +53,7 @@ class ClusterWorld {
   readonly #versions: EitherVersion | undefined;
   readonly #stacks: StackUser | undefined;
 
-  /** `makeReleased`: each start of a manager is of either version. */
+  /** `makeReleased`: a manager may run either version at each start. */
   constructor(seed: number, makeReleased?: MakeManager, hasStacks = false) {
     this.random = seededRandom(seed);
     if (makeReleased !== undefined)
@@ -275,8 +275,8 @@ class ClusterWorld {
   }
 
   /**
-   * Tasks keep running while all managers get today's version. A leader of the released version may miss the desired state:
-   * such faults end with the upgrade.
+   * Tasks keep running while all managers are upgraded. A leader on the released version may not reach the desired state;
+   * the upgrade must fix that.
    */
   async #upgrade(
     versions: EitherVersion,
@@ -307,7 +307,7 @@ class ClusterWorld {
     check(stopped === undefined, () => `the upgrade of the managers stopped task ${stopped}`);
   }
 
-  /** Acknowledged changes are present, and refused ones are not. */
+  /** Acknowledged changes are present, and rejected ones are not. */
   #checkPromises(): void {
     const byName = new Map(
       [...this.checker.services.values()].map((service) => [service.spec?.name ?? '', service]),

@@ -30,7 +30,7 @@ test.serial('the same seed results in the same history of a cluster', async (t) 
   t.is(report.failure, null, report.failure?.message ?? '');
 });
 
-test.serial('another seed results in another history of a cluster', async (t) => {
+test.serial('a different seed results in a different history of a cluster', async (t) => {
   const one = await clusterWorld.run(1);
   const other = await clusterWorld.run(2);
   t.not(one.traceHash, other.traceHash);

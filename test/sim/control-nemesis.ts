@@ -8,7 +8,7 @@ export interface ControlNemesisWorld {
   readonly hosts: readonly SimHost[];
   readonly network: ClusterNetwork;
   readonly isChaos: boolean;
-  /** All managers that believe to be the leader. */
+  /** All managers that believe they are the leader. */
   leaders(): readonly SimHost[];
   trace(text: string): void;
 }

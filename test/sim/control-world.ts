@@ -55,7 +55,7 @@ class ControlWorld {
   readonly #versions: EitherVersion | undefined;
   #failure: SimFailure | undefined;
 
-  /** `makeReleased`: each start of a manager is of either version. */
+  /** `makeReleased`: a manager may run either version at each start. */
   constructor(seed: number, clientFault: ClientFault | undefined, makeReleased?: MakeManager) {
     this.random = seededRandom(seed);
     this.network = new ClusterNetwork(this.clock, this.random.fork('network'));
@@ -262,7 +262,7 @@ class ControlWorld {
     }
   }
 
-  /** Calls go to a manager that believes to be the leader, sometimes to any. */
+  /** Calls go to a manager that believes it is the leader, sometimes to any. */
   #sender(client: number): SendCall {
     const random = this.random.fork(`line/${client}`);
     const { clock } = this;

@@ -38,7 +38,7 @@ export class RaftChecker {
     this.#invariants.observe(id, view);
   }
 
-  /** Called when the process of a member has ended. */
+  /** Called when a member's process has exited. */
   gone(id: MemberId): void {
     this.#invariants.gone(id);
   }
@@ -88,7 +88,7 @@ export class RaftChecker {
   }
 
   /**
-   * A read that began when `acknowledgedMax` was `since` has ended with `index`, on a member that
+   * A read that began when `acknowledgedMax` was `since` has completed with `index`, on a member that
    * has applied `applied` and whose writes are `values`.
    */
   readAnswered(

@@ -24,7 +24,7 @@ function newestMembership(log: RaftInspection['log']): Membership {
 
 /**
  * The invariants of the TLA+ specification of etcd's Raft (etcdraft.tla), with the same names, checked over all members after each
- * event that may violate them. Members that are down count with their state on disk.
+ * event that may violate them. For members that are down, their on-disk state is used.
  *
  * "A leader has all committed entries" is not an invariant: a paused member can have the deciding vote of its election in its queue,
  * and become leader of that old term when it resumes, after elections in later terms (seed 10319). LeaderCompletenessInv covers only
@@ -75,7 +75,7 @@ export class RaftInvariants {
     lookAgain(look);
   }
 
-  /** The process has ended: from now on, the member counts with its state on disk. */
+  /** The process has exited: from now on, the member's on-disk state is checked. */
   gone(id: MemberId): void {
     const look = this.#looks.get(id);
     if (look !== undefined) look.isUp = false;

@@ -8,7 +8,7 @@ import { memoryDisk, RaftNode } from 'raft-ts';
 
 const never = new Promise<never>(() => {});
 
-/** A write is its name and then dots, to give it some length. */
+/** A write is its name, padded with dots. */
 export function nameOf(data: string): string {
   const end = data.indexOf('.');
   return end === -1 ? data : data.slice(0, end);
@@ -61,7 +61,7 @@ export interface MemberWorld {
   readonly random: Random;
   readonly checker: RaftChecker;
   optionsOf(): RaftNodeOptions;
-  /** How fast the member's clock is; 1 is right. */
+  /** The rate of the member's clock; 1 is accurate. */
   clockRate(id: MemberId): number;
   readonly counts: { wedged: number };
   trace(text: string): void;
@@ -133,7 +133,7 @@ export class SimMember {
     this.#world.trace(`start ${id} term=${node.status().term} last=${node.status().lastIndex}`);
   }
 
-  /** Power cut: the process ends, and unsynced data may be lost. */
+  /** Power cut: the process dies, and unsynced data may be lost. */
   kill(): void {
     this.#boot++;
     this.#isStarting = false;

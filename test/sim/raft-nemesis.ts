@@ -20,7 +20,7 @@ export interface Besieged {
   clockRate(id: MemberId): number;
   trace(text: string): void;
   write(node: RaftNode, paddingBytes: number): Promise<boolean>;
-  /** Writes to the latest leader, and reads from all members that believe to be leader. */
+  /** Writes to the latest leader, and reads from all members that believe they are the leader. */
   probe(times: number, random: Random): Promise<void>;
   /** Requests a random membership change from the leader. */
   change(random: Random): void;
@@ -29,7 +29,7 @@ export interface Besieged {
 export class RaftNemesis {
   readonly #world: Besieged;
   readonly slowDisks = new Set<MemberId>();
-  /** No call of the disk ends before this time. */
+  /** No disk operation completes before this time. */
   readonly stuckUntil = new Map<MemberId, number>();
   faultCount = 0;
 
@@ -100,7 +100,7 @@ export class RaftNemesis {
     else for (const a of side) for (const b of others) this.#world.network.cut(a, b);
   }
 
-  /** Isolates the leader, possibly with a membership change that the others do not know. */
+  /** Isolates the leader, possibly with a membership change that the others have not seen. */
   #isolateLeader(random: Random): void {
     const leader = this.#world.leader()?.member;
     if (leader === undefined) return;

@@ -7,7 +7,7 @@ export interface NetworkFaults {
   /** How many of a thousand messages are lost or duplicated. */
   lossPerMille: number;
   duplicatePerMille: number;
-  /** Each message takes from `delayMinMs` to `delayMaxMs`: different delays reorder. */
+  /** Each message takes from `delayMinMs` to `delayMaxMs`: different delays reorder messages. */
   delayMinMs: number;
   delayMaxMs: number;
 }
@@ -114,7 +114,7 @@ export class SimNetwork {
     const aborted = new Promise<never>((_, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
     });
-    // A receiver that is killed meanwhile never answers.
+    // A receiver that is killed in the meantime never responds.
     await Promise.race([node.receiveSnapshot(header, meta, stream(parts, isCutShort)), aborted]);
     if (this.#isLost(header.to, from)) throw new Error('the answer did not arrive');
   }

@@ -213,14 +213,14 @@ class RaftWorld implements MemberWorld, Besieged {
     }
   }
 
-  /** Reads from all members that believe to be leader: at most one of them may answer. */
+  /** Reads from all members that believe they are the leader: at most one of them may answer. */
   #readEverywhere(): void {
     for (const one of this.members.values()) {
       if (one.node?.inspection.role === 'leader') one.deliver(() => this.#read(one));
     }
   }
 
-  /** Writes to the latest leader and reads at once, to detect stale reads of an older leader. */
+  /** Writes to the latest leader and reads immediately, to detect stale reads of an older leader. */
   async probe(times: number, random: Random): Promise<void> {
     for (let i = 0; i < times && this.isChaos; i++) {
       await this.clock.wait(10 + random.below(40));
@@ -346,7 +346,7 @@ export const raftWorld: PlanContext = {
   run: (seed) => new RaftWorld(seed).run(),
 };
 
-/** Repeatedly isolates leaders with slow clocks, with reads by lease. */
+/** Repeatedly isolates leaders with slow clocks, with lease reads. */
 export function clocksWorld(clocks: Clocks): PlanContext {
   return { name: 'clocks', run: (seed) => new RaftWorld(seed, clocks).run() };
 }

@@ -42,7 +42,7 @@ test.serial('the same seed results in the same history', async (t) => {
   t.is(report.failure, null, report.failure?.message ?? '');
 });
 
-test.serial('another seed results in another history', async (t) => {
+test.serial('a different seed results in a different history', async (t) => {
   const one = await raftWorld.run(1);
   const other = await raftWorld.run(2);
   t.not(one.traceHash, other.traceHash);

@@ -1,6 +1,6 @@
 /**
- * Managers of the released version in the process of a simulation. Every message between them and today's code is encoded
- * by the one and decoded by the other, as on a real connection.
+ * Managers of the released version in the process of a simulation. Every message between them and the current code is
+ * encoded by one version and decoded by the other, as on a real connection.
  */
 import { registerHooks } from 'node:module';
 import { join } from 'node:path';
@@ -61,7 +61,7 @@ async function* recodeAll(
   for await (const message of messages) yield recode(from, to, message);
 }
 
-/** Handlers of the released version, called by today's code. */
+/** Handlers of the released version, called by the current code. */
 function translated<T extends object>(
   handlers: T,
   methods: Readonly<Record<string, unknown>>,
@@ -89,7 +89,7 @@ function translated<T extends object>(
   return { ...handlers, ...out };
 }
 
-/** Makes managers of the released version. */
+/** Creates managers of the released version. */
 export async function releasedManagers(): Promise<MakeManager> {
   const sources = await load();
   const { Manager: Released, proto } = sources;
@@ -167,7 +167,7 @@ interface RunningManager {
   readonly manager: Manager | undefined;
 }
 
-/** Draws the version of a manager at each of its starts. */
+/** Picks a manager's version at random at each start. */
 export class EitherVersion {
   readonly #released = new WeakSet<Manager>();
   readonly #makeReleased: MakeManager;
@@ -188,8 +188,8 @@ export class EitherVersion {
   }
 
   /**
-   * At least one manager stays with the released version: once all are upgraded, the cluster uses what that version does
-   * not know.
+   * At least one manager stays on the released version: once all are upgraded, the cluster uses features that version
+   * does not support.
    */
   readonly make: MakeManager = (options) => {
     if (this.#isFinished) return new Manager(options);
@@ -201,7 +201,7 @@ export class EitherVersion {
     return manager;
   };
 
-  /** From now on all starts are of today's version. */
+  /** From now on managers always start with the current version. */
   finish(): void {
     this.#isFinished = true;
   }
@@ -223,7 +223,7 @@ export class EitherVersion {
   }
 }
 
-/** The object with other properties; methods still run on the object itself, which may have private fields. */
+/** The object with some properties overridden; methods still run on the object itself, which may have private fields. */
 function withOwn<T extends object>(target: T, own: Partial<T>): T {
   return new Proxy(target, {
     get: (_, key): unknown => {

@@ -36,7 +36,7 @@ export class RoamingWatch {
   async run(isOver: () => boolean): Promise<void> {
     const { clock, random, hosts, onWrong } = this.#options;
     while (!isOver()) {
-      // Away for long now and then: managers take snapshots and restart meanwhile.
+      // Occasionally stay disconnected long enough for managers to take snapshots and restart.
       await clock.wait(random.below(4) === 0 ? 500 + random.below(2_500) : 5 + random.below(150));
       const host = hosts[random.below(hosts.length)];
       if (host === undefined) continue;

@@ -33,7 +33,7 @@ export class SimProcess {
     return this.#isPaused;
   }
 
-  /** Runs `fn` now, or when the pause ends; never after the process was killed. What comes from one `socket` stays in order. */
+  /** Runs `fn` now, or when the pause ends; never after the process was killed. Calls from one `socket` stay in order. */
   deliver(fn: () => void, socket?: object): void {
     if (!this.#isAlive) return;
     if (this.#isPaused) this.#backlog.push({ fn, socket });
@@ -122,7 +122,7 @@ function guardCallback(argument: unknown, process: SimProcess): unknown {
     process.deliver(() => void Reflect.apply(argument, undefined, args));
 }
 
-/** An opened file is a port of its own. */
+/** An opened file is a separate port. */
 function guardFile(result: unknown, process: SimProcess): unknown {
   const isFile = typeof result === 'object' && result !== null && 'truncate' in result;
   return isFile ? guardPort(result, process) : result;

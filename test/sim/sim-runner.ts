@@ -4,10 +4,10 @@ import { hash32 } from '#lib';
 
 export interface SeedsReport {
   readonly eventCount: number;
-  /** Of the last seed. */
+  /** The last seed's summary. */
   readonly summary: string;
   readonly traceHash: string;
-  /** Over the traces of all seeds, in their order. */
+  /** A hash over the traces of all seeds, in seed order. */
   readonly runHash: number;
   readonly failure: {
     readonly seed: number;
@@ -21,7 +21,7 @@ export interface SeedsReport {
 export interface SeedRange {
   readonly first: number;
   readonly count: number;
-  /** Each seed twice, to compare the traces. */
+  /** Run each seed twice, to compare the traces. */
   readonly isTwice: boolean;
 }
 

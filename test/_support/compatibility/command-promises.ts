@@ -23,7 +23,7 @@ export const withCommands = (command: Command): readonly Command[] => [
 export const pathOf = (command: Command): string =>
   command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 
-/** One text for each accepted number of arguments, so that accepting one more changes no existing line. */
+/** One string for each accepted number of arguments, so that accepting one more changes no existing line. */
 function operands(given: readonly Argument[]): readonly string[] {
   const required = given.filter((argument) => argument.required).length;
   const words = given.map(() => 'WORD');

@@ -7,7 +7,7 @@ import type { Given } from '#daemon/options/options';
 
 const source = join(import.meta.dirname, '../../../daemon/options/options.ts');
 
-/** Undefined for refused values. */
+/** Undefined for rejected values. */
 function accepted<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -56,7 +56,7 @@ export async function newDirectory(t: ExecutionContext): Promise<StoredDirectory
   return { writtenAtMs: Date.now(), address, files: Object.fromEntries(files) };
 }
 
-/** Starts the manager of the directory with the time of its creation, on another port. */
+/** Starts a manager from the directory, on another port and with its clock set to the directory's creation time. */
 export async function startOn(t: ExecutionContext, kept: StoredDirectory): Promise<TestDaemon> {
   const daemon = await TestDaemon.start(t, 'host1', nodeManager);
   await daemon.wipe();

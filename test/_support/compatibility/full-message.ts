@@ -2,7 +2,7 @@
 import type { FieldInfo, MessageCodec } from '#proto';
 import { anyText } from './names.ts';
 
-/** Texts that must differ to be printed: nodes are listed only if the root of their certificate is an old one. */
+/** Strings that must differ to be printed: nodes are listed only if their certificate is from an old root. */
 const otherTexts: Readonly<Record<string, string>> = { certificateRoot: 'y' };
 
 /** Recursive messages are cut off here. */

@@ -104,7 +104,7 @@ for (const source of sources) {
 
 /** Process metrics, created by a library. */
 prometheus.Registry.prototype.metrics = function (this: prometheus.Registry) {
-  // Their type lacks some properties.
+  // The library's type lacks some properties.
   const own = this.getMetricsAsArray() as unknown as readonly OwnMetric[];
   for (const { name, type, labelNames } of own) note(name, type, labelNames);
   return Promise.resolve('');

@@ -1,6 +1,6 @@
 /** Names in printed and stored data. */
 
-/** Placeholder of texts and map keys set by users. */
+/** Placeholder for strings and map keys set by users. */
 export const anyText = 'x';
 
 const typeOf = (value: unknown): string => (Array.isArray(value) ? 'list' : typeof value);

@@ -17,7 +17,7 @@ import { pathOf, wholeProgram, withCommands } from './command-promises.ts';
 import { fullMessage } from './full-message.ts';
 import { anyText, namesIn } from './names.ts';
 
-/** Number of variants: that of the longest enum or `oneof` that affects the output. */
+/** Number of variants: the size of the largest enum or `oneof` that affects the output. */
 const turns = 8;
 
 /** Required flags of commands. */
@@ -28,15 +28,15 @@ const flagsOf: Readonly<Record<string, readonly string[]>> = {
   'tsctl stats': ['--no-stream'],
 };
 
-/** Operands of commands that do not accept any text. */
+/** Operands for commands that do not accept arbitrary strings. */
 const operandsOf: Readonly<Record<string, readonly string[]>> = { 'tsctl upgrade': ['plan'] };
 
 const others: ReadonlySet<string> = new Set([
-  // Endless output, as that of docker: test/cli/events.ts has its names.
+  // Streams forever, like docker's; test/cli/events.ts covers its names.
   'tsctl events',
-  // Compose files of the user.
+  // Prints the user's Compose files.
   'tsctl stack config',
-  // Likewise, and charts; their plans are those of `service update`.
+  // Also user input, including charts; their plans have the same format as `service update`'s.
   'tsctl stack deploy',
   'tsctl chart install',
   'tsctl chart upgrade',

@@ -1,6 +1,6 @@
 /**
  * Everything that can be in the store or its log, each with the cluster version that introduced it: managers that
- * know only older versions must not get it.
+ * support only older versions must not receive it.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -16,11 +16,11 @@ export type Verdict =
   | { readonly kind: 'violation'; readonly object: string; readonly explanation: string }
   | { readonly kind: 'undecided'; readonly object: string };
 
-/** A call or an end, in a doubly linked list in the order of the history. */
+/** A call or a return, in a doubly linked list in history order. */
 interface Entry<I, O> {
   readonly id: number;
   readonly operation: Operation<I, O>;
-  /** For a call: its end; undefined for an unknown outcome. */
+  /** For a call: its return; undefined for an unknown outcome. */
   readonly end: Entry<I, O> | undefined;
   readonly isCall: boolean;
   previous: Entry<I, O> | undefined;
@@ -80,7 +80,7 @@ class Search<S, I, O> {
         entry = isPlaced ? this.#head.next : entry.next;
         continue;
       }
-      // All operations called before this end were tried: backtrack.
+      // All operations called before this return were tried: backtrack.
       this.#noteStuck(entry.operation);
       const last = this.#takeBack();
       if (last === undefined) return 'violation';
@@ -190,7 +190,7 @@ function unlink<I, O>(entry: Entry<I, O>): void {
   if (entry.next !== undefined) entry.next.previous = entry.previous;
 }
 
-/** Must be called in the reverse order of `unlink`, as it uses the neighbours of that time. */
+/** Must be called in the reverse order of `unlink`, as it uses the neighbours from the time of unlinking. */
 function relink<I, O>(entry: Entry<I, O>): void {
   if (entry.previous !== undefined) entry.previous.next = entry;
   if (entry.next !== undefined) entry.next.previous = entry;

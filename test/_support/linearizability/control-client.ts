@@ -34,8 +34,8 @@ export type SendCall = <T>(
 /**
  * Faults of a client, or of a manager simulated by the client, which violate linearizability and must be detected by the checker.
  * - `stale-read`: reads the local state of a manager without a read barrier.
- * - `blind-update`: updates without a check of the version.
- * - `unknown-as-failed`: treats an unknown outcome as a refusal.
+ * - `blind-update`: updates without a version check.
+ * - `unknown-as-failed`: treats an unknown outcome as a rejection.
  */
 export type ClientFault = 'stale-read' | 'blind-update' | 'unknown-as-failed';
 
@@ -69,7 +69,7 @@ export class ControlClient {
     this.#options = options;
   }
 
-  /** Runs a random call to its end. Rejects on invalid responses. */
+  /** Runs a random call to completion. Rejects on invalid responses. */
   async act(): Promise<void> {
     const { random, names } = this.#options;
     const name = names[random.below(names.length)] ?? '';

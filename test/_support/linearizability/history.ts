@@ -1,6 +1,6 @@
 /**
- * Result of an operation from the view of its client.
- * - `ok`: it took effect once, between its call and its end, and returned `output`.
+ * Result of an operation as seen by its client.
+ * - `ok`: it took effect once, between its call and its return, and returned `output`.
  * - `failed`: it certainly had no effect, and its response contains no state.
  * - `unknown`: it may have taken effect at any time after its call, may do so later, or never.
  */
@@ -13,7 +13,7 @@ export interface Operation<I, O> {
   /** The object of the operation; operations on different objects are independent. */
   readonly object: string;
   readonly input: I;
-  /** Positions of call and end in a total order; all are unique. */
+  /** Positions of call and return in a total order; all are unique. */
   readonly callAt: number;
   readonly end: End<O>;
   /** For explanations: the client, and the monotonic time in milliseconds. */
@@ -36,7 +36,7 @@ export class History<I, O> {
   readonly #nowMs: (() => number) | undefined;
   #at = 0;
 
-  /** With `nowMs` the times of calls and ends are recorded, too. */
+  /** With `nowMs` the times of calls and returns are recorded, too. */
   constructor(nowMs?: () => number) {
     this.#nowMs = nowMs;
   }

@@ -3,7 +3,7 @@ import type { Model } from './model.ts';
 
 /**
  * A service name as a register of the control API. Every write has a unique value. The `version` of an
- * update is the one that its client read; that of a response is the new one, if the response has it.
+ * update is the one that its client read; in a response it is the new version, if included.
  */
 export type RegisterInput =
   | { readonly kind: 'create'; readonly value: string }

@@ -9,7 +9,7 @@ import type { Service, WatchEvent, WatchResponse } from '#proto';
 import { WatchChecker } from './watch-checker.ts';
 import type { AgreedStates, WatchedEvent, WatchedState } from './watch-checker.ts';
 
-/** Objects are immutable, so each is printed once. */
+/** Objects are immutable, so each is fingerprinted once. */
 const prints = new WeakMap<AnyObject, string>();
 
 function printOf(table: TableName, object: AnyObject): string {
@@ -22,7 +22,7 @@ function printOf(table: TableName, object: AnyObject): string {
   return print;
 }
 
-/** Prints of all objects. */
+/** Fingerprints of all objects. */
 export function watchedState(tx: ReadTransaction): Map<string, string> {
   const state = new Map<string, string>();
   for (const table of tableNames)

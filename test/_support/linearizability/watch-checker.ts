@@ -1,6 +1,6 @@
 import { ClusterError, hash32 } from '#lib';
 
-/** One change received by a watcher. `print`: equal for equal objects; empty for a removal. */
+/** One change received by a watcher. `print`: a fingerprint, equal for equal objects; empty for a removal. */
 export interface WatchedEvent {
   readonly kind: 'create' | 'update' | 'remove';
   readonly key: string;
@@ -9,14 +9,14 @@ export interface WatchedEvent {
   readonly old?: string;
 }
 
-/** Objects by key, as prints. */
+/** Object fingerprints by key. */
 export type WatchedState = ReadonlyMap<string, string>;
 
 function wrong(what: string): ClusterError {
   return new ClusterError('INTERNAL', what);
 }
 
-/** A canonical text of the state, independent of insertion order. */
+/** A canonical string for the state, independent of insertion order. */
 function digest(state: WatchedState): string {
   const lines = [...state].map(([key, print]) => `${key} ${print}`);
   return lines.toSorted().join('\n');

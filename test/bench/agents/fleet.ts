@@ -22,7 +22,7 @@ export interface FleetReport {
   readonly counts: FleetCounts;
 }
 
-/** Limit of a manager for unauthenticated connections of one address. */
+/** A manager's limit on unauthenticated connections per address. */
 const joinsInFlight = 16;
 /** Concurrent handshakes. */
 const opensInFlight = 200;

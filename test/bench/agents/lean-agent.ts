@@ -1,5 +1,5 @@
 /**
- * An agent without containers: a whole one takes more processor time than the leader spends on it, and 10,000 share the
+ * An agent without containers: a full agent uses more CPU time than the leader spends on it, and 10,000 share the
  * machine with the leader. Its connection is real: TLS with its own certificate and a dispatcher session.
  */
 import tls from 'node:tls';
@@ -97,7 +97,7 @@ export class LeanAgent {
     this.#counts.lastError = `${this.#identity.hostname}: ${reason}`;
   }
 
-  /** A new session starts without state, as that of a real agent. */
+  /** A new session starts without state, like a real agent's. */
   #lost(socket: TLSSocket): void {
     if (socket !== this.#socket) return;
     this.#socket = undefined;
@@ -171,7 +171,7 @@ export class LeanAgent {
     this.#known.delete(id);
   }
 
-  /** Reaches the desired state of the task at once. */
+  /** Reaches the desired state of the task immediately. */
   #follow(task: Task): void {
     const isToRun = task.desiredState <= TaskState.RUNNING;
     const state = isToRun ? TaskState.RUNNING : TaskState.SHUTDOWN;

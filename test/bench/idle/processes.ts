@@ -1,13 +1,13 @@
-/** Processor time and memory of the processes of a host, as the kernel reports them. */
+/** CPU time and memory of a host's processes, as the kernel reports them. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 export interface Process {
   readonly pid: string;
   readonly command: string;
-  /** Processor time, with that of its finished child processes. */
+  /** CPU time, including exited child processes. */
   readonly seconds: number;
   readonly residentMiB: number;
-  /** Counts pages that several processes use in part. */
+  /** Shared pages are divided among the processes that use them (PSS). */
   readonly proportionalMiB: number;
 }
 
@@ -17,7 +17,7 @@ const ticksPerSecond = 100;
 export const mountNamespaceOf = (pid: number | string): string =>
   readlinkSync(`/proc/${pid}/ns/mnt`);
 
-/** The processes in a mount namespace: those of a host without its containers. */
+/** The processes in a mount namespace: a host's processes, excluding its containers. */
 export function processesIn(mountNamespace: string): readonly Process[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -25,7 +25,7 @@ export function processesIn(mountNamespace: string): readonly Process[] {
       try {
         return mountNamespaceOf(pid) === mountNamespace ? [processOf(pid)] : [];
       } catch {
-        // It has ended.
+        // The process has exited.
         return [];
       }
     });

@@ -27,7 +27,7 @@ export class SlowRegistry {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Adds an image whose layers have these sizes. Their content is random, as that of compressed layers. */
+  /** Adds an image whose layers have these sizes. Their content is random, like compressed data. */
   async add(name: string, layerBytes: readonly number[]): Promise<void> {
     const base = busyboxImage([]);
     const layers = layerBytes.map((size, i) => {

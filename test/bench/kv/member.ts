@@ -1,5 +1,5 @@
 /**
- * One member of the replicated map, a process of its own: node member.ts ID DIRECTORY PORT... where
+ * One member of the replicated map, in its own process: node member.ts ID DIRECTORY PORT... where
  * the ports are those of the members' links, then of their gRPC servers, then of the servers for raft-ts's own client.
  * Members use the same transport as managers, but without TLS, as the peer does.
  */

@@ -4,7 +4,7 @@ import type { Entry, StateMachine } from 'raft-ts';
 
 const CHUNK_BYTES = 256 << 10;
 
-/** Request: the key's length (two bytes), the key, the value. Answer: the index, eight bytes. */
+/** Request: the key's length (two bytes), the key, the value. Response: the index, eight bytes. */
 const asIs = (bytes: Buffer): Buffer => bytes;
 export const putMethod: grpc.MethodDefinition<Buffer, Buffer> = {
   path: '/bench.Map/Put',
@@ -34,7 +34,7 @@ export class MapMachine implements StateMachine {
     this.#values.set(key, data.subarray(2 + length));
   }
 
-  /** Records after their lengths, in chunks of about 256 KiB: each chunk is a write to the disk. */
+  /** Length-prefixed records, in chunks of about 256 KiB: each chunk is a write to the disk. */
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const values = [...this.#values];
     let chunk: Uint8Array[] = [];
@@ -58,7 +58,7 @@ export class MapMachine implements StateMachine {
   }
 }
 
-/** Requests of the benchmark to a member's process. */
+/** Requests from the benchmark to a member's process. */
 export type MemberQuestion =
   | { readonly kind: 'role' }
   /** Propose within the process for a while; the response is a `LoadResult`. */

@@ -88,7 +88,7 @@ function churn(store: ClusterStore, like: Task): () => void {
   return () => clearInterval(timer);
 }
 
-/** Replaces the agents: tasks that are to stop have stopped a moment later. */
+/** Stands in for the agents: tasks that should stop are marked as stopped a moment later. */
 function stopVictims(store: ClusterStore): () => void {
   let stopping: string[] = [];
   const stop = (): void => {

@@ -1,4 +1,4 @@
-/** Queries a name server at maximum rate, with a fixed number of concurrent questions; reports to its parent. */
+/** Queries a name server at maximum rate, with a fixed number of concurrent queries; reports to its parent. */
 import { createSocket } from 'node:dgram';
 import { ask } from '#test/_support/dns';
 
@@ -12,7 +12,7 @@ export interface ClientReport {
 
 const [address = '', port = '', services = '', inFlight = '', seconds = ''] = process.argv.slice(2);
 const socket = createSocket('udp4');
-/** Send time of each unanswered question, by id. */
+/** Send time of each unanswered query, by id. */
 const sentAt = new Map<number, number>();
 const tookMs: number[] = [];
 let id = 0;
@@ -24,7 +24,7 @@ function next(): void {
   id = (id + 1) % 0x10000;
   const service = `web-${id % Number(services)}`;
   const kind = id % 10;
-  // Typical questions of tasks: A and AAAA of a name, and sometimes all tasks of a service.
+  // Typical queries from tasks: A and AAAA of a name, and sometimes all tasks of a service.
   const name = kind === 9 ? `tasks.${service}` : service;
   sentAt.set(id, performance.now());
   socket.send(

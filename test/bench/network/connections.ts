@@ -1,4 +1,4 @@
-/** Benchmark of short TCP connections between two places. */
+/** Benchmark of short TCP connections between two locations (see `Place`). */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ const script = (name: string): readonly string[] => [
 /** Concurrent connections. */
 const atOnce = 16;
 
-/** Runs a server at a place until it is closed. */
+/** Runs a server at a location until it is closed. */
 export class Acceptor {
   readonly #child: ChildProcess;
 

@@ -104,6 +104,6 @@ export async function swarmVirtualAddress(
   return all?.find(({ NetworkID }) => NetworkID === id)?.Addr.split('/')[0] ?? '';
 }
 
-/** Runs a command at the place; returns its output. */
+/** Runs a command at the location; returns its output. */
 export const runAt = (place: Place, argv: readonly string[]): Promise<string> =>
   run([...place.enter, ...argv]);

@@ -32,7 +32,7 @@ export interface SwarmService {
 export interface SwarmLab {
   /** Seconds until the service's tasks run, then until the last container is removed. */
   measure(service: SwarmService, image: string): Promise<{ create: number; remove: number }>;
-  /** Seconds until a forced update has replaced all tasks. `flags`: of `service create`. */
+  /** Seconds until a forced update has replaced all tasks. `flags`: for `service create`. */
   measureUpdate(service: SwarmService, image: string, flags: readonly string[]): Promise<number>;
   /** Creates an overlay network. */
   createNetwork(name: string): Promise<void>;

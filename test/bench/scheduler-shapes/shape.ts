@@ -21,7 +21,7 @@ export interface Shape {
 
 export interface ClusterShape {
   readonly cpus: number;
-  /** Nodes in turn get the label zone=z0, z1, ...; default one zone. */
+  /** Nodes get the labels zone=z0, z1, ... round-robin; default one zone. */
   readonly zones?: number;
 }
 

@@ -15,7 +15,7 @@ const rounds = 3;
 const programs = {
   /** A shell handles a signal when its child exits, which adds up to a second to a removal. */
   loop: 'trap "exit 0" TERM; while :; do sleep 1; done',
-  /** Exits at once on SIGTERM, so that only the orchestrator is measured. */
+  /** Exits immediately on SIGTERM, so that only the orchestrator is measured. */
   prompt: 'trap "exit 0" TERM; sleep 1000000 & wait',
 } as const;
 export type Program = keyof typeof programs;
@@ -48,7 +48,7 @@ async function untilRunning(
   });
 }
 
-/** Uses the watch of the cluster, which costs nothing between changes. */
+/** Uses a cluster watch, which costs nothing between changes. */
 async function untilWatched(
   client: grpc.Client,
   service: string,
@@ -86,7 +86,7 @@ function clientOf(lab: Lab): grpc.Client {
   });
 }
 
-/** Seconds until a forced update has replaced all tasks. `flags`: of `service create`. */
+/** Seconds until a forced update has replaced all tasks. `flags`: for `service create`. */
 export async function measureOurUpdate(
   lab: Lab,
   { name, replicas, script }: SwarmService,
