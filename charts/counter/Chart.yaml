@@ -1,6 +1,6 @@
 apiVersion: v2
 name: counter
-description: A page that counts its visits, with Flask and Redis
+description: A web page hit counter with Flask and Redis
 type: application
 version: 1.0.0
 appVersion: "1.0"

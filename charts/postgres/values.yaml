@@ -6,18 +6,18 @@ password: ""
 user: postgres
 database: postgres
 
-# Published on all nodes; 0 = only reachable from services in the networks of this release.
+# Published on all nodes; 0 = only reachable from services on this release's networks.
 port: 0
 
 backup:
   enabled: true
-  # Five fields of cron.
+  # A five-field cron expression.
   schedule: "0 3 * * *"
   timezone: UTC
-  # How many to keep.
+  # Number of backups to keep.
   keep: 7
 
-# A backup to load when this release is installed or upgraded: latest, or the name of its file.
+# A backup to restore when this release is installed or upgraded: latest, or a file name.
 restore: ""
 
 resources:

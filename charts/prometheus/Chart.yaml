@@ -1,6 +1,6 @@
 apiVersion: v2
 name: prometheus
-description: Metrics of all nodes and tasks, with a dashboard
+description: Metrics for all nodes and tasks, with a dashboard
 type: application
 version: 1.0.0
 appVersion: "2.55"

@@ -1,19 +1,19 @@
 # Prometheus 2.33 or later, below 3.
 image: prom/prometheus:v2.55.1
 
-# Published on all nodes, whose metrics arrive here, too. Whoever reaches it can read and write metrics: by default only the
-# nodes themselves. An empty address is all of them.
+# Published on all nodes, which also send their metrics to this port. Anyone who can reach it can read and write metrics;
+# by default only the nodes themselves can. An empty address means all addresses.
 port: 9090
 address: 127.0.0.1
 
-# How often metrics are read, and how long they are kept.
+# How often metrics are scraped, and how long they are kept.
 interval: 15s
 retention: 15d
 
-# Further scrape_configs of the server. It is in the default network of this release; see networks.
+# Extra scrape_configs for the server, which is on this release's default network; see networks.
 scrape: []
 
-# Networks with services to scrape, which must exist.
+# Existing networks with services to scrape.
 networks: []
 
 resources:

@@ -5,10 +5,10 @@ image: redis:7
 masters: 3
 replicasPerMaster: 1
 
-# Milliseconds without an answer until a master is replaced by a replica.
+# Milliseconds without a response before a master is replaced by a replica.
 nodeTimeout: 3000
 
-# Further lines of redis.conf, as in "maxmemory 1gb".
+# Extra lines for redis.conf, e.g. "maxmemory 1gb".
 config: ""
 
 resources:

@@ -13,10 +13,10 @@ pages:
     <title>It works</title>
     <h1>It works</h1>
 
-# Services of the cluster behind a path, as in {"/api/": "http://api:3000/"}.
+# Paths to proxy to services in the cluster, e.g. {"/api/": "http://api:3000/"}.
 proxies: {}
 
-# Of one replica.
+# Limits per replica.
 resources:
   cpus: "0.5"
   memory: 64M
