@@ -65,15 +65,15 @@ interface Issuer {
   readonly key: webcrypto.CryptoKey;
 }
 
-/** Parsed issuers by the root's key, so that it is not parsed for every joining node. */
+/** Caches parsed issuers by root key, so that the root is not parsed again for every joining node. */
 const issuers = new WeakMap<Uint8Array, Promise<Issuer>>();
 
 function issuerOf(root: RootKeyPair): Promise<Issuer> {
   const known = issuers.get(root.keyPem);
   if (known !== undefined) return known;
-  const made = makeIssuer(root);
-  issuers.set(root.keyPem, made);
-  return made;
+  const issuer = makeIssuer(root);
+  issuers.set(root.keyPem, issuer);
+  return issuer;
 }
 
 async function makeIssuer({ certificatePem, keyPem }: RootKeyPair): Promise<Issuer> {
@@ -146,7 +146,7 @@ function parse(certificatePem: Uint8Array): X509Certificate {
   }
 }
 
-/** The identity in a node certificate. INVALID_ARGUMENT when it is not one of Tessera. */
+/** The identity in a node certificate. INVALID_ARGUMENT when it is not a Tessera node certificate. */
 export function readNodeCertificate(certificatePem: Uint8Array): NodeIdentity & Validity {
   return identityOf(parse(certificatePem));
 }
@@ -157,7 +157,7 @@ export function identityOf(certificate: X509Certificate): NodeIdentity & Validit
   const { CN: nodeId, OU: unit, O: clusterId } = subject;
   const isKnownUnit = unit === unitOfRole.manager || unit === unitOfRole.worker;
   if (typeof nodeId !== 'string' || typeof clusterId !== 'string' || !isKnownUnit)
-    throw new ClusterError('INVALID_ARGUMENT', 'not the certificate of a node of a cluster');
+    throw new ClusterError('INVALID_ARGUMENT', 'not a cluster node certificate');
   return {
     nodeId,
     clusterId,
@@ -196,7 +196,7 @@ function isSignedBy(certificate: X509Certificate, root: X509Certificate): boolea
   return certificate.checkIssued(root) && certificate.verify(root.publicKey);
 }
 
-/** Parsed bundles, since every connection is verified against the daemon's bundle. */
+/** Caches parsed bundles, since every connection is verified against the daemon's bundle. */
 const roots = new WeakMap<Uint8Array, readonly X509Certificate[]>();
 
 /** The certificates of a trust bundle, in its order. */

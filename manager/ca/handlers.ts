@@ -20,7 +20,7 @@ export interface CertificateHandlersOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Where the managers store the state; default "raft". Joining managers must use the same. */
+  /** Where the managers store the state; default "raft". Joining managers must use the same store. */
   readonly storeName?: string;
   /** host:port of the managers, the leader first; sent with every certificate. */
   readonly managerAddresses: () => readonly string[];
@@ -130,7 +130,7 @@ class Authority {
     if (cluster?.rootCa === undefined)
       throw new ClusterError(
         'UNAVAILABLE',
-        'this manager has not received the state of the cluster yet: try again in a moment',
+        'this manager has not received the cluster state yet: try again in a moment',
       );
     return { ...cluster, rootCa: cluster.rootCa };
   }
@@ -221,7 +221,7 @@ function newNode(
     // Shown on terminals, so control characters are removed.
     description: NodeDescription.create({
       hostname: request.hostname.replaceAll(/\p{Cc}/gu, '').slice(0, 253),
-      // The root it will get, so that a node that never connects does not block a rotation.
+      // The root that will sign its certificate, so that a node that never connects does not block a rotation.
       certificateRoot,
       storeVersion: request.storeVersion,
     }),

@@ -15,9 +15,9 @@ export const backdateMs = 60 * 60 * 1000;
  * it was issued, so that nodes that joined together do not renew at the same time.
  */
 export function renewalAtMs(validity: Validity, random: Random): Ms {
-  const madeMs = Math.min(validity.notBeforeMs + backdateMs, validity.notAfterMs);
-  const lifeMs = validity.notAfterMs - madeMs;
-  return madeMs + lifeMs * (0.5 + 0.3 * random.next());
+  const issuedMs = Math.min(validity.notBeforeMs + backdateMs, validity.notAfterMs);
+  const lifeMs = validity.notAfterMs - issuedMs;
+  return issuedMs + lifeMs * (0.5 + 0.3 * random.next());
 }
 
 /** The delay after the `attempt`-th consecutive failure (0 = first): 1 s, doubled up to 10 minutes. */

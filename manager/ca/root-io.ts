@@ -15,7 +15,7 @@ type Certificate = InstanceType<X509['X509Certificate']>;
 /** Minimum remaining lifetime of a root certificate provided by the user. */
 const lifeLeftMinMs = 24 * 60 * 60 * 1000;
 
-/** A self-signed root of a new cluster, valid for 20 years. */
+/** A self-signed root for a new cluster, valid for 20 years. */
 export async function makeRootCa(clusterId: string, nowMs: Ms): Promise<RootKeyPair> {
   const library = await x509();
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
@@ -45,11 +45,11 @@ export async function makeRootCa(clusterId: string, nowMs: Ms): Promise<RootKeyP
 
 /** Creates the new root, cross-signed by the current one. INVALID_ARGUMENT when the provided one is unsuitable. */
 export async function makeSuccessor(request: SuccessorRequest): Promise<Successor> {
-  const { clusterId, given, nowMs, present } = request;
+  const { clusterId, given, nowMs, current } = request;
   const next =
     given === undefined ? await makeRootCa(clusterId, nowMs) : await checkedRoot(given, nowMs);
   const certificate = new X509Certificate(Buffer.from(next.certificatePem));
-  const before = new X509Certificate(Buffer.from(present.certificatePem));
+  const before = new X509Certificate(Buffer.from(current.certificatePem));
   if (certificate.publicKey.equals(before.publicKey))
     throw invalid('it has the same key as the current root: create one with a new key');
   if ((await pathLengthOf(before)) === 0 && certificate.subject !== before.subject)
@@ -57,7 +57,7 @@ export async function makeSuccessor(request: SuccessorRequest): Promise<Successo
       `the current root can only sign one with the same name (${oneLine(before.subject)}): run ` +
         "'tsctl swarm ca --rotate' without --ca-cert first, then again with it",
     );
-  const crossCertificatePem = await certify(present, next.certificatePem);
+  const crossCertificatePem = await certify(current, next.certificatePem);
   return { ...next, digest: digestOf(certificate), crossCertificatePem };
 }
 
@@ -150,7 +150,7 @@ function parsedKey(keyPem: Uint8Array): KeyObject {
   try {
     return createPrivateKey(Buffer.from(keyPem));
   } catch {
-    // Without the cause, which could contain parts of the secret.
+    // Omit the cause: it could contain parts of the key.
     throw invalid('its key is not a private key in PEM without a passphrase');
   }
 }

@@ -10,7 +10,7 @@ import type { Cluster, JoinTokens, Node } from '#proto';
 import { effectiveRole } from './roles.ts';
 import type { RootKeyPair, Successor } from './signer.ts';
 
-/** Maximum superseded rotations before one has completed: certificates of each may still be in use. */
+/** Maximum rotations that can be superseded in a row: certificates from each of their roots may still be in use. */
 const replacedMax = 16;
 
 /** The root that currently signs node certificates; undefined while a manager has no state yet. */
@@ -45,7 +45,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 
 /**
  * The cluster with a rotation to `next`. It supersedes a running rotation, whose root stays trusted until the new
- * rotation has completed. FAILED_PRECONDITION when that happened too often.
+ * rotation has completed. FAILED_PRECONDITION when too many rotations were superseded in a row.
  */
 export function withRotation(cluster: Cluster, next: Successor, nowMs: Ms): Cluster {
   const before = cluster.rootRotation;

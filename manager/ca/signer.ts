@@ -12,13 +12,13 @@ export interface RootKeyPair {
 /** A root that replaces another one. */
 export interface Successor extends RootKeyPair {
   readonly digest: string;
-  /** Its key signed by the old root: nodes that only trust the old root accept certificates from the new one. */
+  /** The new root, signed by the old one, so that nodes that trust only the old root accept new certificates. */
   readonly crossCertificatePem: Uint8Array;
 }
 
 export interface SuccessorRequest {
   readonly clusterId: string;
-  readonly present: RootKeyPair;
+  readonly current: RootKeyPair;
   /** Provided by the user; by default, a new one is created. */
   readonly given?: RootKeyPair | undefined;
   readonly nowMs: Ms;

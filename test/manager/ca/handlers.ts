@@ -185,7 +185,7 @@ test('the host name and availability of a joining host are validated', async (t)
   t.is(node?.description?.hostname, 'evil[2J');
 });
 
-test('a manager certificate needs a daemon that knows the cluster version', async (t) => {
+test('a manager certificate needs a daemon that supports the cluster version', async (t) => {
   const { store, tokens, handlers } = await authority();
   await store.update((tx) => {
     const cluster = tx.get('cluster', 'cluster1') ?? Cluster.create();
@@ -199,7 +199,7 @@ test('a manager certificate needs a daemon that knows the cluster version', asyn
     );
   await t.throwsAsync(issue(tokens.manager, 1), {
     message:
-      /tesserad on this host is too old for a manager .* knows cluster version 1, .* has version 2/,
+      /tesserad on this host is too old to be a manager .* supports cluster version 1, .* has version 2/,
   });
   const { nodeId } = await issue(tokens.worker, 1);
   await store.update((tx) => {
@@ -212,6 +212,6 @@ test('a manager certificate needs a daemon that knows the cluster version', asyn
       RenewCertificateRequest.create({ csrDer, storeVersion }),
       node(nodeId, NodeRole.WORKER),
     );
-  await t.throwsAsync(renew(1), { message: /too old for a manager/ });
+  await t.throwsAsync(renew(1), { message: /too old to be a manager/ });
   t.is((await renew(2)).role, NodeRole.MANAGER);
 });

@@ -19,7 +19,7 @@ const next = {
 const clusterOf = (manager: Manager): Cluster | undefined =>
   manager.store.view((tx) => tx.get('cluster', clusterId));
 
-/** As when the node's agent reports a certificate from the new root. */
+/** Simulates the node's agent reporting a certificate from the new root. */
 async function renew(world: ManagerWorld, id: string): Promise<void> {
   const leader = await world.leader();
   const written = leader.store.update((tx) => {
@@ -32,7 +32,7 @@ async function renew(world: ManagerWorld, id: string): Promise<void> {
 }
 
 for (const seed of [1, 2, 3])
-  test(`a rotation ends once, whichever leaders are lost on the way (seed ${seed})`, async (t) => {
+  test(`a rotation completes exactly once, whichever leaders are lost during it (seed ${seed})`, async (t) => {
     const world = new ManagerWorld({ seed });
     await world.start('m1', { first: true });
     const first = await world.leader();
@@ -49,7 +49,7 @@ for (const seed of [1, 2, 3])
     for (const id of ['m1', 'm2', 'm3']) {
       t.is(clusterOf(await world.leader())?.rootRotation?.digest, digest, `before ${id}`);
       await renew(world, id);
-      // While it checks the nodes, or during the last write.
+      // The leader is lost while it checks the nodes, or during the last write.
       await world.clock.resolve(world.clock.wait(world.random.next() * 300), 1_000, 'a pause');
       const leader = world.nodeIdOf(await world.leader());
       world.crash(leader);

@@ -42,8 +42,8 @@ async function rootOf(shape: Shape): Promise<RootKeyPair> {
   };
 }
 
-const succeed = (present: RootKeyPair, given?: RootKeyPair) =>
-  certificateSigner.makeSuccessor({ clusterId, present, given, nowMs });
+const succeed = (current: RootKeyPair, given?: RootKeyPair) =>
+  certificateSigner.makeSuccessor({ clusterId, current, given, nowMs });
 
 /** Whether a client that only trusts `root` accepts a manager certificate signed by `signer`. */
 async function isTrusted(signer: RootKeyPair, root: RootKeyPair): Promise<boolean> {
@@ -81,9 +81,9 @@ test('nodes that trust either root accept certificates from the new one', async 
 
 test('a custom root may have any name, unless the current root forbids it', async (t) => {
   const given = await rootOf({ name: 'CN=Example Root, O=Example' });
-  const present = await makeRootCa(clusterId, nowMs);
-  const next = await succeed(present, given);
-  t.true(await isTrusted(next, present));
+  const current = await makeRootCa(clusterId, nowMs);
+  const next = await succeed(current, given);
+  t.true(await isTrusted(next, current));
   t.true(await isTrusted(next, given));
   await t.throwsAsync(succeed(await rootOf({ pathLength: 0 }), given), {
     message:
@@ -92,22 +92,22 @@ test('a custom root may have any name, unless the current root forbids it', asyn
 });
 
 test('an unsuitable root is refused with the reason', async (t) => {
-  const present = await makeRootCa(clusterId, nowMs);
+  const current = await makeRootCa(clusterId, nowMs);
   const other = await rootOf({});
   const { keyPem } = other;
   const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const rsaPem = new TextEncoder().encode(
     String(rsa.privateKey.export({ type: 'pkcs8', format: 'pem' })),
   );
-  const both = new Uint8Array(Buffer.concat([present.certificatePem, other.certificatePem]));
+  const both = new Uint8Array(Buffer.concat([current.certificatePem, other.certificatePem]));
   const { csrDer } = await makeKeyAndRequest();
   const leaf = await certificateSigner.sign({
     ...{ nodeId: 'n', clusterId, role: NodeRole.WORKER },
     ...{ root: other, csrDer, nowMs, lifeMs: hourMs },
   });
   const wrong: readonly (readonly [RootKeyPair, RegExp])[] = [
-    [present, /it has the same key as the current root/],
-    [{ ...other, keyPem: present.keyPem }, /the private key does not match it/],
+    [current, /it has the same key as the current root/],
+    [{ ...other, keyPem: current.keyPem }, /the private key does not match it/],
     [{ ...other, keyPem: rsaPem }, /not ECDSA P-256: create one with 'openssl/],
     [
       { ...other, keyPem: new TextEncoder().encode('secret') },
@@ -120,7 +120,7 @@ test('an unsuitable root is refused with the reason', async (t) => {
     [await rootOf({ lifeMs: hourMs }), /it must be valid now and for at least one more day/],
   ];
   for (const [given, message] of wrong) {
-    const error = await t.throwsAsync(succeed(present, given), {
+    const error = await t.throwsAsync(succeed(current, given), {
       code: 'INVALID_ARGUMENT',
       message,
     });

@@ -14,7 +14,7 @@ test('a token contains the digest of the root and can be parsed', (t) => {
   t.is(parseJoinToken(` ${token}\n`).rootDigest, digest);
 });
 
-test('a malformed token is refused without repeating it', (t) => {
+test('a malformed token is rejected without echoing it', (t) => {
   const good = makeJoinToken(digest, seededRandom(1));
   const bad = ['', 'x', good.slice(0, -1), `${good}0`, good.replace('TSTKN-1', 'TSTKN-2')];
   for (const text of [...bad, good.toUpperCase(), good.replaceAll('-', '_')]) {
@@ -24,7 +24,7 @@ test('a malformed token is refused without repeating it', (t) => {
   }
 });
 
-test('two tokens are equal when every character is', (t) => {
+test('two tokens are equal only if every character matches', (t) => {
   fc.assert(
     fc.property(fc.string(), fc.string(), (a, b) => {
       t.is(tokensEqual(a, b), a === b && a !== '');
