@@ -18,7 +18,7 @@ async function* delayed(open: () => AsyncIterable<unknown>): AsyncGenerator<unkn
 }
 
 /**
- * Allows the control API only to root on the manager's own host and to other managers. Others get
+ * Restricts the control API to root on the manager's own host and to other managers. Other callers get
  * PERMISSION_DENIED, are logged, and counted in `tessera_control_refused_total`.
  */
 export function authorized<Some extends Partial<ControlHandlers>>(

@@ -19,8 +19,8 @@ export function autolockHandlers(options: ControlOptions): AutolockHandlers {
     async rotateUnlockKey() {
       const freshKey = newUnlockKey(random);
       const { value } = await store.update((tx) => {
-        const present = clusterOf(tx);
-        const next = { ...present, lock: rotatedLock(present, freshKey) };
+        const current = clusterOf(tx);
+        const next = { ...current, lock: rotatedLock(current, freshKey) };
         tx.update('cluster', next);
         return unlockKeyText(next);
       });

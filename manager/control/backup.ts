@@ -26,7 +26,7 @@ function secretOf(tx: ReadTransaction): Uint8Array | undefined {
   return key === undefined || key.length === 0 ? undefined : key;
 }
 
-/** Streams the whole state at one version; writes continue meanwhile. */
+/** Streams the whole state at one version; does not block writes. */
 export function backupHandlers(options: ControlOptions): Pick<ControlHandlers, 'backupCluster'> {
   const { store, clock, log } = options;
   const ended = options.metrics.counter(

@@ -89,12 +89,12 @@ export function clusterOf(tx: ReadTransaction): Cluster {
 }
 
 /** The cluster with a new spec; its lock does not change. */
-export function withSpec(present: Cluster, spec: ClusterSpec): Cluster {
+export function withSpec(current: Cluster, spec: ClusterSpec): Cluster {
   const certificateLifeMaxMs = Math.max(
-    present.certificateLifeMaxMs,
-    present.spec?.certificateLifeMs || clusterDefaults.certificateLifeMs,
+    current.certificateLifeMaxMs,
+    current.spec?.certificateLifeMs || clusterDefaults.certificateLifeMs,
   );
-  return { ...present, spec, certificateLifeMaxMs };
+  return { ...current, spec, certificateLifeMaxMs };
 }
 
 /** The cluster's settings and its join tokens. */
@@ -122,18 +122,18 @@ export function clusterHandlers(options: ControlOptions): ClusterHandlers {
       const spec = checkedClusterSpec(request.spec);
       const freshKey = newUnlockKey(options.random);
       const result = await store.update((tx) => {
-        const present = clusterOf(tx);
-        const version = present.meta?.version ?? 0;
+        const current = clusterOf(tx);
+        const version = current.meta?.version ?? 0;
         if (request.version !== version)
           throw new ClusterError(
             'STALE_VERSION',
             `the cluster has changed since version ${request.version} (now ${version}):` +
               ' read it again and retry the change',
           );
-        requireSameDefaults(present.spec?.networks, spec.networks);
-        const lock = lockFor(present.lock, spec, freshKey);
-        tx.update('cluster', { ...withSpec(present, spec), lock });
-        return present.id;
+        requireSameDefaults(current.spec?.networks, spec.networks);
+        const lock = lockFor(current.lock, spec, freshKey);
+        tx.update('cluster', { ...withSpec(current, spec), lock });
+        return current.id;
       });
       options.log.info('cluster updated');
       const cluster = committed(result, 'cluster', result.value);
@@ -148,15 +148,15 @@ export function clusterHandlers(options: ControlOptions): ClusterHandlers {
     async rotateJoinToken(request: RotateJoinTokenRequest) {
       requireEnum('role', 'role', request.role, NodeRoleNames);
       await store.update((tx) => {
-        const present = clusterOf(tx);
-        assert(present.rootCa !== undefined, 'the cluster has a root certificate');
-        const token = options.makeToken(request.role, present.rootCa);
-        const old = present.rootCa.joinTokens ?? JoinTokens.create();
+        const current = clusterOf(tx);
+        assert(current.rootCa !== undefined, 'the cluster has a root certificate');
+        const token = options.makeToken(request.role, current.rootCa);
+        const old = current.rootCa.joinTokens ?? JoinTokens.create();
         const joinTokens =
           request.role === NodeRole.MANAGER
             ? { ...old, manager: token }
             : { ...old, worker: token };
-        tx.update('cluster', { ...present, rootCa: { ...present.rootCa, joinTokens } });
+        tx.update('cluster', { ...current, rootCa: { ...current.rootCa, joinTokens } });
       });
       options.log.info('join token rotated', { role: NodeRoleNames[request.role] });
       return tokens();

@@ -16,7 +16,10 @@ const streamKind = 'exec';
 const isRunning = ({ status, desiredState }: Task): boolean =>
   status?.state === TaskState.RUNNING && desiredState <= TaskState.RUNNING;
 
-/** A running task: `ref` itself, the running one of its slot, or any one of a service. FAILED_PRECONDITION; as `findScope`. */
+/**
+ * Resolves `ref` to a running task: the task itself, the running task in its slot, or any running task of a service.
+ * FAILED_PRECONDITION if there is none; other errors as in `findScope`.
+ */
 export function runningTask(tx: ReadTransaction, ref: string): Task {
   const { service, task: named } = findScope(tx, ref);
   if (named !== undefined && (isRunning(named) || named.id.startsWith(ref)))
@@ -42,7 +45,7 @@ function requireRunning(task: Task): Task {
   );
 }
 
-/** Refusals name the node as its users know it. */
+/** Errors name the node by its host name, if it has one. */
 async function requireConnected(
   node: Node | undefined,
   nodeId: string,
@@ -62,7 +65,7 @@ async function requireConnected(
     );
 }
 
-/** The leader's part of Exec; `exec-relay.ts` is that of the called manager. */
+/** The leader's part of Exec; `exec-relay.ts` is the part that runs on the manager the client called. */
 export function execHandlers(options: ControlOptions): Pick<ControlHandlers, 'exec' | 'openExec'> {
   const { store, work, clock, managerAddress } = options;
   return {

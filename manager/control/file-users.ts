@@ -7,14 +7,14 @@ import type { FileKind } from './refs.ts';
 
 const namedMax = 5;
 
-/** Ids of all revisions with this name, the present one included. */
+/** Ids of all revisions with this name, including the current one. */
 function revisionsOf(tx: ReadTransaction, kind: FileKind, name: string): readonly string[] {
   const ids: string[] = [];
   for (const { id, spec } of tx.list(kind)) if (spec?.name === name) ids.push(id);
   return ids;
 }
 
-/** The services whose present spec uses any revision. */
+/** The services whose current spec uses any revision. */
 export function servicesWith(
   tx: ReadTransaction,
   kind: FileKind,
@@ -47,7 +47,7 @@ export function requireUnusedFile(
     if (volume?.backup?.secret.toLowerCase() === name.toLowerCase())
       throw new ClusterError(
         'FAILED_PRECONDITION',
-        `secret ${name} is in use by the backups of volume ${volume.name}: end them with` +
+        `secret ${name} is in use by the backups of volume ${volume.name}: disable them with` +
           ` 'tsctl volume update --backup-every none ${volume.name}'`,
       );
   if (users.size === 0) return;

@@ -125,14 +125,14 @@ function operations(kind: FileKind, { store, random, log }: ControlOptions): Fil
 
     async rotate(ref, data) {
       const result = await store.update((tx) => {
-        const present = findFile(tx, kind, ref);
-        if (present.isReplaced)
+        const current = findFile(tx, kind, ref);
+        if (current.isReplaced)
           throw new ClusterError(
             'FAILED_PRECONDITION',
-            `${kind} ${present.id} has been replaced by a newer revision: use its name, ${present.spec?.name ?? ''}`,
+            `${kind} ${current.id} has been replaced by a newer revision: use its name, ${current.spec?.name ?? ''}`,
           );
-        checkedFile(kind, present.spec, data);
-        return replaceFile(tx, kind, present, { id: newId(random), spec: present.spec, data });
+        checkedFile(kind, current.spec, data);
+        return replaceFile(tx, kind, current, { id: newId(random), spec: current.spec, data });
       });
       const file = committed(result, kind, result.value);
       const name = file.spec?.name ?? '';

@@ -4,13 +4,13 @@ import type { AgentAnswer, AgentRequestKind } from '../agent-requests/index.ts';
 import type { ControlOptions } from './options.ts';
 
 interface Limits {
-  /** For the error, as in "the network check". */
+  /** Names the request in the timeout error, e.g. "the network check". */
   readonly what: string;
   readonly timeoutMs: Ms;
   readonly signal: AbortSignal;
 }
 
-/** The only answer to a request; undefined if the node has none. After an abort the node stops the work. */
+/** Sends a request and returns its single response; undefined if there is none. An abort cancels it on the node. */
 export async function firstAnswer(
   { work, clock }: Pick<ControlOptions, 'work' | 'clock'>,
   nodeId: string,

@@ -73,8 +73,8 @@ async function report(
 }
 
 /**
- * `onImage`: of nodes that receive images. If this manager loses leadership, that throws NOT_LEADER, after which the client
- * can repeat the call; otherwise the nodes that have not answered are reported as failed.
+ * Pass `onImage` when the nodes receive images. With it, losing leadership throws NOT_LEADER, so that the client can
+ * retry the call; without it, nodes that have not responded are reported as failed.
  */
 export async function* merged(
   parts: readonly Part[],

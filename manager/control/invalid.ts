@@ -25,7 +25,7 @@ export function requireRange(
 
 const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 } as const;
 
-/** As users type it: "10m", "1m30s", "365d". */
+/** Formats a duration as users type it: "10m", "1m30s", "365d". */
 export function durationText(durationMs: Ms): string {
   let text = '';
   let restMs = durationMs;

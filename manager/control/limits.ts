@@ -4,7 +4,7 @@ export const limits = {
   replicasMax: 100_000,
   /** Containers and init containers of one task together. */
   containersMax: 16,
-  /** Commands after the start of a container, and as many before its stop. */
+  /** Post-start hooks per container; the same limit applies to pre-stop hooks. */
   hooksMax: 16,
   labelsMax: 256,
   labelKeyLengthMax: 256,
@@ -18,7 +18,7 @@ export const limits = {
   argBytesMax: 131_072,
   /** Stored with every container. */
   healthCommandBytesMax: 32_768,
-  /** Intervals and time-outs of health checks: a day. */
+  /** Health check intervals and timeouts: one day. */
   healthDurationMsMax: 86_400_000,
   mountsMax: 64,
   pathLengthMax: 4096,
@@ -42,7 +42,7 @@ export const limits = {
   /** All registry credentials of the cluster, encoded: every agent gets them in one message. */
   registryLoginsBytesMax: 262_144,
   cpuNanoMin: 1_000_000,
-  /** 4096 processors. */
+  /** 4096 CPUs. */
   cpuNanoMax: 4_096_000_000_000,
   memoryBytesMin: 4 << 20,
   pidsMax: 4_194_304,
@@ -50,17 +50,17 @@ export const limits = {
   durationMsMax: 31_536_000_000,
   networksMax: 5_000,
   volumesMax: 20_000,
-  /** Secrets, and configs, of one container. */
+  /** Secrets per container; the same limit applies to configs. */
   filesMax: 64,
   fileNameLengthMax: 64,
   secretBytesMax: 512_000,
   configBytesMax: 1_024_000,
-  /** Secrets, and configs, of the cluster, earlier revisions included. */
+  /** Secrets per cluster, including earlier revisions; the same limit applies to configs. */
   clusterFilesMax: 5_000,
-  /** Each; a node may need all of them, and its agent saves them in one file. */
+  /** Total size of all secrets, and of all configs: a node may need them all, and its agent saves them in one file. */
   clusterFileBytesMax: 24 << 20,
   poolsMax: 16,
-  /** Networks of one service, its names on one, and its fixed addresses on one. */
+  /** Networks per service; a service's aliases and fixed addresses per network. */
   attachmentsMax: 16,
   aliasesMax: 16,
   fixedAddressesMax: 256,
@@ -71,14 +71,14 @@ export const limits = {
   allowFromMax: 64,
   dependenciesMax: 64,
   attemptsMax: 1_000_000,
-  /** A cron expression, and a time zone. */
+  /** Applies to the cron expression and to the time zone. */
   scheduleLengthMax: 256,
-  /** Completed, and failed, runs of a scheduled job. */
+  /** Completed runs kept per scheduled job; the same limit applies to failed runs. */
   runsKeptMax: 100,
   stackServicesMax: 200,
-  /** Networks, volumes, secrets and configs of a stack, each. */
+  /** Per stack, for each of networks, volumes, secrets and configs. */
   stackObjectsMax: 200,
-  /** Secrets and configs of a stack together: they are written as one. */
+  /** Total size of a stack's secrets and configs: they are written in one transaction. */
   stackFileBytesMax: 1_200_000,
   /** A whole service spec, encoded, bytes: every task has its own copy. */
   specBytesMax: 262_144,

@@ -36,7 +36,7 @@ export class LogReader {
   #running = 0;
   #isComplete = false;
 
-  /** `client`: who reads them. */
+  /** `client` identifies who reads the logs. */
   constructor(options: ControlOptions, scope: LogScope, log: LogOptions, client: string) {
     this.#options = options;
     this.#scope = scope;
@@ -115,7 +115,7 @@ export class LogReader {
     } catch (error) {
       if (this.out.isClosed) return;
       if (hasCode(error, 'NOT_LEADER')) {
-        // Agents connect to the leader only: the client has to ask that one.
+        // Agents connect to the leader only, so the client must retry there.
         this.out.end(error);
         return;
       }
@@ -131,12 +131,12 @@ export class LogReader {
     if (log.follow) this.#retry(nodeId, taskIds, positions);
   }
 
-  /** Only while a task there should run; waits until the node has reconnected. */
+  /** Retries only while one of the tasks should be running; waits until the node has reconnected. */
   #retry(nodeId: string, taskIds: ReadonlySet<string>, positions: LogPositions): void {
     if (this.out.isClosed || !this.#shouldRun(taskIds)) return;
     const timer = this.#options.clock.after(followRetryMs, () => {
       this.#retries.delete(timer);
-      // The node connects to the next leader: the client has to ask that one.
+      // The node connects to the next leader, so the client must retry there.
       if (this.#leadership.aborted) this.out.end(this.#leadership.reason);
       else if (this.#shouldRun(taskIds)) {
         if (this.#options.work.isConnected(nodeId))

@@ -15,7 +15,7 @@ function scopeOf(tx: ReadTransaction, ref: string): LogScope {
     : { serviceId: task.serviceId, taskId: task.id };
 }
 
-/** A certificate on one host, or root on the managers. */
+/** Identifies a client by its certificate and host; root on the managers counts as one client. */
 function clientOf({ caller, address }: CallContext): string {
   const host = address.replace(/:\d+$/, '');
   return `${caller.kind === 'node' ? caller.nodeId : caller.kind} ${host}`;

@@ -7,7 +7,7 @@ import { requireSubnet } from './validate-network.ts';
 
 const at = 'spec.networks';
 const subnetLengthMax = 29;
-/** log2 of the most subnets in one pool; far above the maximum number of networks. */
+/** log2 of the maximum number of subnets per pool; far above the maximum number of networks. */
 const poolBitsMax = 20;
 
 function requirePool(text: string, subnetLength: number): void {
@@ -32,7 +32,7 @@ function requirePool(text: string, subnetLength: number): void {
 }
 
 /** UDP ports on which agents receive packets of encrypted networks. */
-const portsOfTunnels: ReadonlySet<number> = new Set([...wireGuardPorts, 24_791]);
+const tunnelPorts: ReadonlySet<number> = new Set([...wireGuardPorts, 24_791]);
 
 /** INVALID_SPEC for the first invalid field; undefined = all defaults. */
 export function checkedNetworkDefaults(
@@ -50,7 +50,7 @@ export function checkedNetworkDefaults(
     );
   if (given.dataPathPort !== 0)
     requireRange(`${at}.data_path_port`, '--data-path-port', given.dataPathPort, 1024, 49_151);
-  if (portsOfTunnels.has(given.dataPathPort))
+  if (tunnelPorts.has(given.dataPathPort))
     throw invalid(
       `${at}.data_path_port`,
       `--data-path-port ${given.dataPathPort} is reserved for encrypted networks: choose another`,
@@ -81,12 +81,12 @@ export function checkedNetworkDefaults(
 
 /** FAILED_PRECONDITION when an update would change them. */
 export function requireSameDefaults(
-  present: NetworkDefaults | undefined,
+  current: NetworkDefaults | undefined,
   next: NetworkDefaults | undefined,
 ): void {
   const bytes = (one: NetworkDefaults | undefined): Uint8Array =>
     NetworkDefaults.encode(one ?? NetworkDefaults.create());
-  if (Buffer.compare(bytes(present), bytes(next)) === 0) return;
+  if (Buffer.compare(bytes(current), bytes(next)) === 0) return;
   throw new ClusterError(
     'FAILED_PRECONDITION',
     "the address pools and the data path port cannot be changed: they are set by 'tsctl init'",

@@ -14,25 +14,25 @@ function isUpdateConfigChanged(a: ServiceSpec, b: ServiceSpec): boolean {
 }
 
 /**
- * What a rollback would restore after this change. During an update that is still the spec from before it, with the
- * present number of replicas; an update that has failed or was never promoted is skipped, too.
+ * What a rollback would restore after this change. During an update, a change that replaces no tasks keeps the spec
+ * from before the update, with the current replica count. An update that failed or was never promoted is skipped, too.
  */
 function previousOf(
-  present: Service,
+  current: Service,
   spec: ServiceSpec,
   { isReplacing, isRollback }: { readonly isReplacing: boolean; readonly isRollback: boolean },
 ): Pick<Service, 'previousSpec' | 'previousImageDigests'> {
-  const { previousSpec, previousImageDigests, updateStatus } = present;
-  const state = updateStateOf(present);
+  const { previousSpec, previousImageDigests, updateStatus } = current;
+  const state = updateStateOf(current);
   const isUnfinished = state === UpdateState.UPDATING || state === UpdateState.PAUSED;
   const isUnproven =
-    (present.spec?.update?.canary ?? 0) > 0 && updateStatus?.canary !== CanaryState.PROMOTED;
-  const hasFailed = state === UpdateState.PAUSED && !isPausedByUser(present);
+    (current.spec?.update?.canary ?? 0) > 0 && updateStatus?.canary !== CanaryState.PROMOTED;
+  const hasFailed = state === UpdateState.PAUSED && !isPausedByUser(current);
   // A rollback can be undone.
   const isKept = !isRollback && isUnfinished && (!isReplacing || isUnproven || hasFailed);
   return isKept && previousSpec !== undefined
     ? { previousSpec: { ...previousSpec, mode: spec.mode }, previousImageDigests }
-    : { previousSpec: present.spec ?? spec, previousImageDigests: present.imageDigests };
+    : { previousSpec: current.spec ?? spec, previousImageDigests: current.imageDigests };
 }
 
 /**
@@ -40,20 +40,20 @@ function previousOf(
  * of an update that is a rollback.
  */
 export function withSpec(
-  present: Service,
+  current: Service,
   spec: ServiceSpec,
   imageDigests: readonly ImageDigest[],
   rollback?: UpdateStatus,
 ): Service {
-  const old = present.spec ?? spec;
-  const before = present.imageDigests;
+  const old = current.spec ?? spec;
+  const before = current.imageDigests;
   const isReplacing = isTaskChanged(old, spec) || !areSameDigests(before, imageDigests);
   const specVersion = isReplacing
-    ? Math.max(present.specVersion, present.meta?.version ?? 0) + 1
-    : present.specVersion;
+    ? Math.max(current.specVersion, current.meta?.version ?? 0) + 1
+    : current.specVersion;
   const isStatusReset = isReplacing || isUpdateConfigChanged(old, spec);
   const reset = isReplacing ? rollback : undefined;
-  const updateStatus = isStatusReset ? reset : present.updateStatus;
-  const previous = previousOf(present, spec, { isReplacing, isRollback: rollback !== undefined });
-  return { ...present, spec, ...previous, imageDigests, specVersion, updateStatus };
+  const updateStatus = isStatusReset ? reset : current.updateStatus;
+  const previous = previousOf(current, spec, { isReplacing, isRollback: rollback !== undefined });
+  return { ...current, spec, ...previous, imageDigests, specVersion, updateStatus };
 }

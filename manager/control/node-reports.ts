@@ -10,9 +10,9 @@ import { firstAnswer } from './first-answer.ts';
 import type { ControlOptions } from './options.ts';
 
 /** Maximum problems accepted from one node. */
-const problemsOfNodeMax = 100;
+const problemsPerNodeMax = 100;
 /** Maximum packet paths accepted from one node. */
-const pathsOfNodeMax = 256;
+const pathsPerNodeMax = 256;
 
 type Options = Pick<ControlOptions, 'work' | 'clock'>;
 
@@ -50,9 +50,9 @@ export async function requestTraces(
     const kind = { kind: 'tracePackets', tracePackets } as const;
     const answer = await firstAnswer(options, node.id, kind, { what, timeoutMs, signal });
     if (answer?.kind !== 'packetTraces') return [];
-    return answer.packetTraces.paths.slice(0, pathsOfNodeMax).map(sanitizedPath);
+    return answer.packetTraces.paths.slice(0, pathsPerNodeMax).map(sanitizedPath);
   } catch {
-    // An older version, or a host that cannot trace packets: only its report counts.
+    // An older version, or a host that cannot trace packets: use only its report.
     return [];
   }
 }
@@ -88,8 +88,8 @@ function sanitized(report: NetworkReport): NetworkReport {
     ...report,
     uplink: printable(report.uplink),
     dataPathAddress: printable(report.dataPathAddress),
-    problems: report.problems.slice(0, problemsOfNodeMax).map(clean),
-    paths: report.paths.slice(0, pathsOfNodeMax).map(sanitizedPath),
+    problems: report.problems.slice(0, problemsPerNodeMax).map(clean),
+    paths: report.paths.slice(0, pathsPerNodeMax).map(sanitizedPath),
     probes: report.probes.map((probe) => ({
       ...probe,
       bridge: printable(probe.bridge),

@@ -1,4 +1,4 @@
-/** Sends a file that a client uploads in chunks to agents. */
+/** Forwards a client's chunked upload to agents. */
 import { ClusterError, withDeadline } from '#lib';
 import type { Ms } from '#lib';
 import { WorkDown } from '#proto';
@@ -19,7 +19,7 @@ export interface Part {
   readonly error: unknown;
 }
 
-/** A message of the client. */
+/** A message from the client. */
 interface Upload {
   readonly part?:
     | { readonly kind: 'chunk'; readonly chunk: Uint8Array }

@@ -76,23 +76,23 @@ export function validateNodeSpec(spec: NodeSpec): void {
 
 /** When each taint was added; changing its value does not reset the time. */
 function taintTimes(node: Node, spec: NodeSpec, nowMs: number): Readonly<Record<string, number>> {
-  const present = new Set((node.spec?.taints ?? []).map(taintId));
+  const current = new Set((node.spec?.taints ?? []).map(taintId));
   return Object.fromEntries(
     spec.taints.map(taintId).map((id) => {
-      const sinceMs = present.has(id) ? node.taintedAtMs[id] : undefined;
+      const sinceMs = current.has(id) ? node.taintedAtMs[id] : undefined;
       return [id, sinceMs ?? nowMs];
     }),
   );
 }
 
 function requireVersion(node: Node, version: number): void {
-  const present = node.meta?.version ?? 0;
-  if (version === 0 || version === present) return;
+  const current = node.meta?.version ?? 0;
+  if (version === 0 || version === current) return;
   throw new ClusterError(
     'STALE_VERSION',
-    `node ${nameOf(node)} has changed since version ${version} (now ${present}):` +
+    `node ${nameOf(node)} has changed since version ${version} (now ${current}):` +
       ' read it again and retry the change',
-    { details: { version: String(present) } },
+    { details: { version: String(current) } },
   );
 }
 

@@ -62,7 +62,7 @@ function isPortsChanged(a: ServiceSpec, b: ServiceSpec): boolean {
  * Keeps the credentials of containers with the same name and image when `next` has none: reads never
  * return credentials, so a client that sends back what it read does not have them.
  */
-export function keepCredentials(next: ServiceSpec, present: ServiceSpec): ServiceSpec {
+export function keepCredentials(next: ServiceSpec, current: ServiceSpec): ServiceSpec {
   if (next.task === undefined) return next;
   const keep = (
     list: readonly ContainerSpec[],
@@ -82,8 +82,8 @@ export function keepCredentials(next: ServiceSpec, present: ServiceSpec): Servic
     ...next,
     task: {
       ...next.task,
-      containers: keep(containers, present.task?.containers),
-      initContainers: keep(initContainers, present.task?.initContainers),
+      containers: keep(containers, current.task?.containers),
+      initContainers: keep(initContainers, current.task?.initContainers),
     },
   };
 }

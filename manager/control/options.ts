@@ -47,13 +47,13 @@ export interface ControlOptions {
   readonly blobs?: Pick<BlobFinder, 'held'>;
   /** The members of the Raft group as this manager sees them, unordered. */
   readonly managerStatus: () => readonly ManagerReachability[];
-  /** Whether most managers must be running for any decision, as with Raft; default true. */
+  /** Whether a majority of managers must be running for any decision, as with Raft; default true. */
   readonly needsQuorum?: () => boolean;
   /** host:port of the manager on this node; undefined if there is none. */
   readonly managerAddress: (nodeId: string) => string | undefined;
   /** Why this manager cannot be removed, in one line; undefined when it can. */
   readonly canRemoveManager: (nodeId: string) => string | undefined;
-  /** The agent of the node is about to restart: it may be silent for two minutes. */
+  /** The node's agent is about to restart: it may miss heartbeats for two minutes. */
   readonly expectRestart: (nodeId: string) => void;
   /** On the leader: transfers leadership to another manager; false if none could take over. */
   readonly handOver: () => Promise<boolean>;

@@ -1,6 +1,6 @@
 /**
- * Plans changes, and makes planned ones. A change is tried on a fork of the store, by the handler that makes it in earnest:
- * both validate, resolve and write the same.
+ * Plans changes and applies plans. A plan is a dry run of the real handler on a fork of the store, so planning and
+ * applying validate, resolve and write in the same way.
  */
 import { ClusterError, assert, hasCode, silentLogger, silentMetrics } from '#lib';
 import { ApplyPlanResponse, ChangePlan, KeptPlan, PlanChangesResponse } from '#proto';
@@ -18,7 +18,7 @@ import { stackHandlers } from './stacks.ts';
 
 type Answer = NonNullable<ApplyPlanResponse['answer']>;
 
-/** Differences that an error lists. */
+/** Maximum differences listed in an error. */
 const listedMax = 5;
 
 const refused = (message: string): ClusterError => new ClusterError('INVALID_ARGUMENT', message);
@@ -63,31 +63,34 @@ function warningsOf(answer: Answer): readonly string[] {
   return answer.kind === 'deployStack' ? answer.deployStack.warnings : [];
 }
 
-const rollbackNote = 'the deployment would fail, and what runs now would be restored';
+const rollbackNote = 'the deployment would fail, and the current version would be restored';
 
-/** Stacks are deployed as a whole, or not at all. */
+/** Whether the deployment would be rolled back: by default, stack deployments are all-or-nothing. */
 function isFailing({ request }: PlannedChange, { waits, notes }: ChangePlan): boolean {
   const isWhole = request?.kind === 'deployStack' && !request.deployStack.keepsFailed;
   return isWhole && (waits.length > 0 || notes.some((note) => note.includes('rolled back')));
 }
 
-/** The change to the current service or stack; refused if that changes in the meantime. */
-function ofPresentVersion({ store }: ControlOptions, { request }: PlannedChange): PlannedChange {
-  const ofStack = <T extends RollbackStackRequest | RemoveStackRequest>(given: T): T => {
+/** Pins the change to the current version of the service or stack, so that it is rejected if that version changes. */
+function pinnedToCurrentVersion(
+  { store }: ControlOptions,
+  { request }: PlannedChange,
+): PlannedChange {
+  const pinStack = <T extends RollbackStackRequest | RemoveStackRequest>(given: T): T => {
     const { id, revision } = store.view((tx) => findStack(tx, given.ref));
     return { ...given, ref: id, revision: given.revision ?? revision };
   };
   switch (request?.kind) {
     case 'deployStack': {
       const name = request.deployStack.spec?.name ?? '';
-      const present = store.view((tx) => tx.byName('stack', name)?.revision ?? 0);
-      const { revision = present } = request.deployStack;
+      const current = store.view((tx) => tx.byName('stack', name)?.revision ?? 0);
+      const { revision = current } = request.deployStack;
       return { request: { ...request, deployStack: { ...request.deployStack, revision } } };
     }
     case 'rollbackStack':
-      return { request: { ...request, rollbackStack: ofStack(request.rollbackStack) } };
+      return { request: { ...request, rollbackStack: pinStack(request.rollbackStack) } };
     case 'removeStack':
-      return { request: { ...request, removeStack: ofStack(request.removeStack) } };
+      return { request: { ...request, removeStack: pinStack(request.removeStack) } };
     case 'updateService': {
       const { ref } = request.updateService;
       const version = store.view((tx) => findService(tx, ref).meta?.version ?? 0);
@@ -148,13 +151,13 @@ export function planHandlers(
       const content = unseal(secret(), sealed);
       if (content === undefined)
         throw refused(
-          'the plan is damaged, or was not made by this cluster with its present root certificate: make a new plan',
+          'the plan is damaged, or was not created by this cluster with its current root certificate: make a new plan',
         );
       const { change: kept, plan: old } = KeptPlan.decode(content);
-      // Differences between both plans show what others did to the service meanwhile.
-      const change = ofPresentVersion(options, kept ?? {});
+      // Differences between the two plans show what others have changed in the meantime.
+      const change = pinnedToCurrentVersion(options, kept ?? {});
       const made = await plan(change, context).catch((error: unknown) => {
-        // The change is one of an earlier revision.
+        // The change is based on an earlier revision.
         throw hasCode(error, 'STALE_VERSION') ? outdated([withoutAdvice(error)]) : error;
       });
       const differences = planDifferences(old ?? ChangePlan.create(), made);
@@ -173,6 +176,6 @@ function outdated(differences: readonly string[]): ClusterError {
   const listed = [...differences.slice(0, listedMax), ...(more > 0 ? [`and ${more} more`] : [])];
   return new ClusterError(
     'STALE_VERSION',
-    `nothing was changed, since the cluster is not the same as when the plan was made: ${listed.join('; ')}: make a new plan`,
+    `nothing was changed, because the cluster has changed since the plan was made: ${listed.join('; ')}: make a new plan`,
   );
 }

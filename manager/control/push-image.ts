@@ -1,4 +1,4 @@
-/** Pushed images: sent to one node, from which the others take them. */
+/** Pushed images: uploaded to one node, from which the others pull them. */
 import { ClusterError, hasCode } from '#lib';
 import { ImageProgress, WorkLoadImage, WorkPullImage } from '#proto';
 import type { Node } from '#proto';
@@ -10,7 +10,7 @@ import { merged, openParts } from './image-progress.ts';
 import { feed } from './node-uploads.ts';
 import type { ControlOptions } from './options.ts';
 
-/** Below this use of its disk, the leader's own node takes the image: the bytes are there already. */
+/** Up to this disk usage, the leader's own node receives the image, since the upload already arrives there. */
 const diskPercentMax = 80;
 
 type Chunks = Parameters<typeof feed>[3];
@@ -63,7 +63,7 @@ function receiver({ nodeId, work, reportedImages }: ControlOptions, nodes: reado
   if (chosen !== undefined) return chosen;
   throw new ClusterError(
     'UNAVAILABLE',
-    "no node can pass images on: use 'tsctl image load', or upgrade the nodes",
+    "no node can distribute images: use 'tsctl image load', or upgrade the nodes",
   );
 }
 
@@ -81,7 +81,7 @@ function nodesWith(tx: ReadTransaction, image: string): ReadonlySet<string> {
   );
 }
 
-/** The image is in the cluster: nodes that lack it take it when they need it. */
+/** A failed copy is not an error: the image is in the cluster, and nodes that lack it pull it on demand. */
 function withoutFailure(progress: ImageProgress): ImageProgress {
   if (progress.error === '') return progress;
   return { ...progress, error: '', status: `no copy yet: ${progress.error}` };

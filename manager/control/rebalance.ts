@@ -39,10 +39,10 @@ export function rebalanceHandlers({
       }
       const { value: status } = await store.update((tx) => {
         const cluster = clusterOf(tx);
-        const present = cluster.rebalance;
+        const current = cluster.rebalance;
         // A running rebalance is not restarted.
-        if (present !== undefined && present.requestedAtMs > 0 && present.finishedAtMs === 0)
-          return present;
+        if (current !== undefined && current.requestedAtMs > 0 && current.finishedAtMs === 0)
+          return current;
         const rebalance = RebalanceStatus.create({ requestedAtMs: clock.now() });
         tx.update('cluster', { ...cluster, rebalance });
         return rebalance;

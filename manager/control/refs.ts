@@ -56,7 +56,7 @@ function idByPrefix(tx: ReadTransaction, table: Named & TableName, ref: string):
   return id;
 }
 
-/** Services of stacks that have this name in their Compose file, as in "do you mean shop_db?". */
+/** Suggests stack services that have this name in their Compose file, e.g. "do you mean shop_db?". */
 function serviceAdvice(tx: ReadTransaction, ref: string): string | undefined {
   const names: string[] = [];
   for (const { spec } of tx.list('service')) {
@@ -181,7 +181,7 @@ export function findScope(
     const advice =
       guest === undefined
         ? (serviceAdvice(tx, ref) ?? "see 'tsctl service ls'")
-        : `it is a container of service ${guest.service}, as in 'tsctl exec -c ${guest.container} ${guest.service}'`;
+        : `it is a container of service ${guest.service}: use e.g. 'tsctl exec -c ${guest.container} ${guest.service}'`;
     throw new ClusterError('NOT_FOUND', `service or task ${quoted(ref)} not found: ${advice}`);
   }
 }

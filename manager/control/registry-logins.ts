@@ -47,16 +47,16 @@ function checkedAuth(auth: RegistryAuth | undefined): RegistryAuth {
 
 /** Replaces the entry of the same registry; sorted, so that equal logins encode to equal bytes. */
 function withLogin(
-  present: readonly RegistryLogin[],
+  current: readonly RegistryLogin[],
   login: RegistryLogin,
 ): readonly RegistryLogin[] {
-  const others = present.filter(({ registry }) => registry !== login.registry);
+  const others = current.filter(({ registry }) => registry !== login.registry);
   const all = [...others, login].toSorted((a, b) => (a.registry < b.registry ? -1 : 1));
   const bytes = all.reduce((sum, one) => sum + RegistryLogin.encode(one).length, 0);
   if (all.length > limits.registryLoginsMax || bytes > limits.registryLoginsBytesMax)
     throw new ClusterError(
       'LIMIT_EXCEEDED',
-      `the cluster keeps credentials for at most ${limits.registryLoginsMax} registries, ` +
+      `the cluster can store credentials for at most ${limits.registryLoginsMax} registries, ` +
         `${limits.registryLoginsBytesMax} bytes in total: remove some with 'tsctl logout'`,
     );
   return all;
@@ -72,9 +72,9 @@ export function registryLoginHandlers(options: ControlOptions): RegistryLoginHan
       const login = RegistryLogin.create({ registry, auth, updatedAtMs: clock.now() });
       const nodeHostname = request.skipCheck ? '' : await check(options, login, context.signal);
       await store.update((tx) => {
-        const present = clusterOf(tx);
-        const registryLogins = withLogin(present.registryLogins, login);
-        tx.update('cluster', { ...present, registryLogins: [...registryLogins] });
+        const current = clusterOf(tx);
+        const registryLogins = withLogin(current.registryLogins, login);
+        tx.update('cluster', { ...current, registryLogins: [...registryLogins] });
       });
       log.info('registry credentials stored', { registry });
       return LoginRegistryResponse.create({ registry, nodeHostname });
@@ -83,14 +83,14 @@ export function registryLoginHandlers(options: ControlOptions): RegistryLoginHan
     async logoutRegistry(request) {
       const registry = registryOf(request.registry);
       await store.update((tx) => {
-        const present = clusterOf(tx);
-        const registryLogins = present.registryLogins.filter((one) => one.registry !== registry);
-        if (registryLogins.length === present.registryLogins.length)
+        const current = clusterOf(tx);
+        const registryLogins = current.registryLogins.filter((one) => one.registry !== registry);
+        if (registryLogins.length === current.registryLogins.length)
           throw new ClusterError(
             'NOT_FOUND',
             `the cluster has no credentials for registry ${registry}: see 'tsctl registry ls'`,
           );
-        tx.update('cluster', { ...present, registryLogins });
+        tx.update('cluster', { ...current, registryLogins });
       });
       log.info('registry credentials removed', { registry });
       return LogoutRegistryResponse.create({ registry });
@@ -141,8 +141,8 @@ async function check(
       await checkOn(options, node.id, login);
       return node.description?.hostname || node.id;
     } catch (error) {
-      const isOfNode = ['UNAVAILABLE', 'UNIMPLEMENTED', 'LIMIT_EXCEEDED'] as const;
-      if (!isOfNode.some((code) => hasCode(error, code))) throw error;
+      const nodeErrors = ['UNAVAILABLE', 'UNIMPLEMENTED', 'LIMIT_EXCEEDED'] as const;
+      if (!nodeErrors.some((code) => hasCode(error, code))) throw error;
       failure = error;
     }
   }

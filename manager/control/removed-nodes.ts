@@ -11,8 +11,8 @@ export function withRemovedNodes(
   nodeIds: readonly string[],
   nowMs: number,
 ): Cluster {
-  const presentLifeMs = cluster.spec?.certificateLifeMs || clusterDefaults.certificateLifeMs;
-  const lifeMs = Math.max(presentLifeMs, cluster.certificateLifeMaxMs);
+  const currentLifeMs = cluster.spec?.certificateLifeMs || clusterDefaults.certificateLifeMs;
+  const lifeMs = Math.max(currentLifeMs, cluster.certificateLifeMaxMs);
   const untilMs = nowMs + lifeMs + removedGraceMs;
   const kept = cluster.removedNodes.filter((removed) => removed.untilMs > nowMs);
   const added = nodeIds.map((nodeId) => RemovedNode.create({ nodeId, untilMs }));

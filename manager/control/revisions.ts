@@ -1,4 +1,4 @@
-/** The history of a service's spec, and its restoration. */
+/** Lists and restores revisions of a service's spec. */
 import { ClusterError } from '#lib';
 import { ListRevisionsResponse, ServiceRevision } from '#proto';
 import type { ContainerSpec, FileReference, ImageDigest, Service, ServiceSpec } from '#proto';
@@ -14,8 +14,8 @@ export interface Restored {
   readonly imageDigests: readonly ImageDigest[];
 }
 
-/** With secrets and configs by name, so that their present content is used. */
-function withPresentFiles(spec: ServiceSpec): ServiceSpec {
+/** Refers to secrets and configs by name, so that their current content is used. */
+function withCurrentFiles(spec: ServiceSpec): ServiceSpec {
   const { task } = spec;
   const named = (files: readonly FileReference[]): readonly FileReference[] =>
     files.map((one) => ({ ...one, source: one.name || one.source }));
@@ -35,14 +35,14 @@ function withPresentFiles(spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * What a rollback to this revision restores: everything but the number of replicas. Present registry credentials are
- * preferred, since earlier ones may be revoked.
+ * What a rollback to this revision restores: everything but the number of replicas. Current registry credentials
+ * take precedence, since earlier ones may have been revoked.
  */
-export function restoredOf(tx: ReadTransaction, present: Service, number: number): Restored {
-  const name = present.spec?.name ?? '';
-  if (number === revisionOf(present).number)
+export function restoredOf(tx: ReadTransaction, current: Service, number: number): Restored {
+  const name = current.spec?.name ?? '';
+  if (number === revisionOf(current).number)
     throw new ClusterError('FAILED_PRECONDITION', `service ${name} already has revision ${number}`);
-  const found = revisionsOf(tx, present.id).find(({ info }) => info?.number === number);
+  const found = revisionsOf(tx, current.id).find(({ info }) => info?.number === number);
   const revised = found && revisedOf(found);
   if (revised?.spec === undefined)
     throw new ClusterError(
@@ -51,12 +51,12 @@ export function restoredOf(tx: ReadTransaction, present: Service, number: number
     );
   const { spec, imageDigests } = revised;
   const bare = redactServiceSpec(spec) ?? spec;
-  const known = keepCredentials(keepCredentials(bare, present.spec ?? spec), spec);
-  const mode = present.spec?.mode ?? spec.mode;
-  return { spec: { ...withPresentFiles(known), mode }, imageDigests };
+  const known = keepCredentials(keepCredentials(bare, current.spec ?? spec), spec);
+  const mode = current.spec?.mode ?? spec.mode;
+  return { spec: { ...withCurrentFiles(known), mode }, imageDigests };
 }
 
-/** Runs `resolve`, whose errors name what has been removed since this revision. */
+/** Runs `resolve` and prefixes its errors, which name objects removed since, with the revision and service. */
 export function explained<T>(name: string, number: number, resolve: () => T): T {
   try {
     return resolve();
@@ -78,12 +78,12 @@ export function revisionHandlers({
       await store.readBarrier(signal);
       return store.view((tx) => {
         const service = findService(tx, ref);
-        const present = { info: revisionOf(service), revised: service };
+        const current = { info: revisionOf(service), revised: service };
         const earlier = revisionsOf(tx, service.id).map((one) => ({
           info: one.info,
           revised: revisedOf(one),
         }));
-        const revisions = [present, ...earlier.toReversed()].map(({ info, revised }) =>
+        const revisions = [current, ...earlier.toReversed()].map(({ info, revised }) =>
           ServiceRevision.create({
             info,
             spec: redactServiceSpec(revised.spec),

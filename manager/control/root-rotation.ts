@@ -18,13 +18,13 @@ export function rootRotationHandlers(
     async rotateRootCertificate(request, context) {
       const given = givenRoot(request);
       await store.readBarrier(context.signal);
-      const { id: clusterId, rootCa: present } = store.view(clusterOf);
-      assert(present !== undefined, 'the cluster has a root certificate');
+      const { id: clusterId, rootCa: current } = store.view(clusterOf);
+      assert(current !== undefined, 'the cluster has a root certificate');
       const nowMs = clock.now();
-      const next = await options.makeSuccessor({ clusterId, present, given, nowMs });
+      const next = await options.makeSuccessor({ clusterId, current, given, nowMs });
       const result = await store.update((tx) => {
         const cluster = clusterOf(tx);
-        requireSameRoot(cluster, present.digest);
+        requireSameRoot(cluster, current.digest);
         requireManagers(managersWithoutRotation(tx.list('node')));
         const { certificateLifeMs } = request;
         const spec =

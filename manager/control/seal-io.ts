@@ -1,6 +1,6 @@
 /**
- * Encrypts what clients keep for the cluster. Layout: format (1 byte) | salt (32 bytes) | AES-256-GCM of the content | tag
- * (16 bytes). Each salt gives another key, so the nonce is constant.
+ * Encrypts data that clients store for the cluster (saved plans). Layout: format (1 byte) | salt (32 bytes) |
+ * AES-256-GCM ciphertext | tag (16 bytes). Each salt derives a different key, so the nonce can be constant.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 
@@ -20,7 +20,7 @@ export function seal(secret: Uint8Array, content: Uint8Array): Uint8Array {
   return Buffer.concat([Uint8Array.of(format), salt, body, cipher.getAuthTag()]);
 }
 
-/** Undefined if the secret is another one, or the bytes were changed. */
+/** Undefined if the secret is wrong or the bytes were modified. */
 export function unseal(secret: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
   if (sealed.length < 1 + saltBytes + tagBytes || sealed[0] !== format) return undefined;
   const salt = sealed.subarray(1, 1 + saltBytes);

@@ -16,8 +16,8 @@ export const countSlice = { itemsMax: 5_000, bytesMax: Infinity } as const;
 
 /**
  * `running` counts running tasks that should run, on nodes that are not DOWN; `desired` is the number of
- * replicas, or of tasks that should run for a global service and for jobs. Of a job, only the newest run counts. O(tasks of the service), over several turns
- * of the event loop: pass an immutable image.
+ * replicas, or of tasks that should run for a global service and for jobs. For a job, only the latest run is counted.
+ * O(tasks of the service), over several turns of the event loop: pass an immutable image.
  */
 export async function countTasks(
   image: ReadTransaction,
@@ -26,11 +26,11 @@ export async function countTasks(
   signal?: AbortSignal,
 ): Promise<ServiceCounts> {
   let running = 0;
-  /** Slots, or the nodes of a global service: with start-first an update runs two tasks in one. */
+  /** Counts slots (nodes for a global service), because a start-first update runs two tasks in one slot. */
   const wanted = new Set<string>();
   let completed = 0;
   const run = service.jobStatus?.lastRun ?? 0;
-  /** Slots of a job. */
+  /** A job's completed slots. */
   const done = new Set<string>();
   for (const task of image.tasksOfService(service.id)) {
     if (pacer.shouldYield()) await pacer.yield(signal);

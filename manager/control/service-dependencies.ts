@@ -1,4 +1,4 @@
-/** The services that a service waits for: validation, and what changes for their dependents. */
+/** Service dependencies: validation, name resolution, and the initial status of a dependent service. */
 import { DependencyCondition, DependencyConditionNames, DependencyStatus } from '#proto';
 import type { ServiceDependency, ServiceSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
@@ -19,12 +19,12 @@ export function validateDependencies({ name, dependsOn }: ServiceSpec): void {
     if (names.has(keyOf(service)))
       throw invalid(field, `duplicate dependency on service ${quoted(service)}`);
     names.add(keyOf(service));
-    requireEnum(field, 'condition of a dependency', condition, DependencyConditionNames);
+    requireEnum(field, 'dependency condition', condition, DependencyConditionNames);
   }
 }
 
 /**
- * The spec with the services that it depends on by name. NOT_FOUND, AMBIGUOUS_NAME. `before`: the present spec, whose
+ * The spec with its dependencies resolved to service names. NOT_FOUND, AMBIGUOUS_NAME. `before`: the current spec, whose
  * dependencies may have been removed since.
  */
 export function resolveDependencies(
@@ -33,17 +33,17 @@ export function resolveDependencies(
   before: ServiceSpec | undefined,
 ): ServiceSpec {
   if (spec.dependsOn.length === 0) return spec;
-  const mayMiss = ({ service, isOptional }: ServiceDependency): boolean =>
+  const mayBeMissing = ({ service, isOptional }: ServiceDependency): boolean =>
     isOptional || before?.dependsOn.some((one) => one.service === service) === true;
   const resolve = (one: ServiceDependency): ServiceDependency => {
-    if (tx.serviceByName(one.service) === undefined && mayMiss(one)) return one;
+    if (tx.serviceByName(one.service) === undefined && mayBeMissing(one)) return one;
     const found = findService(tx, one.service);
     return { ...one, service: found.spec?.name ?? one.service };
   };
   return { ...spec, dependsOn: spec.dependsOn.map(resolve) };
 }
 
-/** INVALID_SPEC for services that wait for each other, or for the end of one that has none. */
+/** INVALID_SPEC for a dependency cycle, or for waiting for the completion of a service that is not a job. */
 export function requireDependencies(tx: ReadTransaction, spec: ServiceSpec): void {
   for (const { service, condition } of spec.dependsOn) {
     const found = tx.serviceByName(service)?.spec;

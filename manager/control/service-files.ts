@@ -1,4 +1,4 @@
-/** The secrets and configs in the specs of services. */
+/** Secret and config references in service specs. */
 import { filesOf } from '#proto';
 import type { ContainerSpec, FileReference, ServiceSpec, TaskSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
@@ -34,8 +34,8 @@ export function validateFiles(at: string, container: ContainerSpec): void {
 }
 
 /**
- * The spec with secrets and configs by id. An id that was removed by a rotation is replaced by that of the present
- * revision. NOT_FOUND, AMBIGUOUS_NAME; INVALID_SPEC for two files or mounts with the same target.
+ * The spec with secrets and configs resolved to ids. An id that a rotation removed is replaced by the current
+ * revision's id. NOT_FOUND, AMBIGUOUS_NAME; INVALID_SPEC for two files or mounts with the same target.
  */
 export function resolveFiles(tx: ReadTransaction, spec: ServiceSpec): ServiceSpec {
   const { task } = spec;

@@ -52,7 +52,7 @@ function attachable(tx: ReadTransaction, ref: string): Network {
   return network;
 }
 
-/** FAILED_PRECONDITION or INVALID_SPEC naming the user of the address or port. `id`: of the service itself. */
+/** FAILED_PRECONDITION or INVALID_SPEC naming the user of the address or port. `id`: the service's own id. */
 export function requireNoServiceConflict(tx: ReadTransaction, id: string, spec: ServiceSpec): void {
   for (const { network, addresses } of spec.task?.networks ?? []) {
     const found = tx.get('network', network);

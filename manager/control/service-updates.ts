@@ -1,4 +1,4 @@
-/** Pauses, resumes and promotes updates of services. The orchestrator acts on the status that is written here. */
+/** Pauses, resumes and promotes service updates. The orchestrator acts on the status that is written here. */
 import { ClusterError } from '#lib';
 import {
   CanaryState,
@@ -50,13 +50,13 @@ export function resumedStatus(service: Service, isPromotion: boolean, nowMs: num
   if (isPromotion && !isCanary)
     throw refused(
       state === UpdateState.UPDATING && (service.spec?.update?.canary ?? 0) > 0
-        ? `the canary tasks of service ${name} are still being updated: promote it when they run`
-        : `service ${name} has no update that waits for its promotion`,
+        ? `the canary tasks of service ${name} are still being updated: promote it once they are running`
+        : `service ${name} has no update awaiting promotion`,
     );
   if (!isPaused) throw refused(`service ${name} has no paused update`);
   if (isCanary && !isPromotion)
     throw refused(
-      `the update of service ${name} waits for its promotion: use 'tsctl service promote ${name}'` +
+      `the update of service ${name} is awaiting promotion: use 'tsctl service promote ${name}'` +
         ` or 'tsctl service rollback ${name}'`,
     );
   const isRollback = state === UpdateState.ROLLBACK_PAUSED;
@@ -89,7 +89,10 @@ export function updateHandlers({ store, clock, log }: ControlOptions): UpdateHan
     const { value } = result;
     if (typeof value !== 'string') return redactService(value);
     const service = committed({ ...result, value }, 'service', value);
-    log.info('update steered', { serviceId: value, message: service.updateStatus?.message ?? '' });
+    log.info('update status changed by the user', {
+      serviceId: value,
+      message: service.updateStatus?.message ?? '',
+    });
     return redactService(service);
   };
   return {

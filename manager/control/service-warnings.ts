@@ -33,7 +33,7 @@ export function serviceWarnings(tx: ReadTransaction, service: Service): readonly
   return warnings;
 }
 
-/** Volumes of nodes that have to exist, as external ones of Compose files, and do not. */
+/** Local volumes that must already exist (e.g. external volumes in Compose files) but that no node has. */
 function absentVolumes(tx: ReadTransaction, { task }: ServiceSpec): ReadonlySet<string> {
   const absent = new Set<string>();
   for (const { mounts } of [...(task?.initContainers ?? []), ...(task?.containers ?? [])])

@@ -62,15 +62,15 @@ function requireSpec(spec: ServiceSpec | undefined): ServiceSpec {
 const isRollback = ({ rollback, toRevision = 0 }: UpdateServiceRequest): boolean =>
   rollback || toRevision > 0;
 
-/** Refuses updates of a service that is being removed, and of an outdated version. */
-function requireUpdatable(present: Service, request: UpdateServiceRequest): void {
-  const name = present.spec?.name ?? '';
-  if (present.isRemoving)
+/** Rejects an update if the service is being removed or the request's version is stale. */
+function requireUpdatable(current: Service, request: UpdateServiceRequest): void {
+  const name = current.spec?.name ?? '';
+  if (current.isRemoving)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `service ${name} is being removed: create it again when it is gone`,
+      `service ${name} is being removed: create it again once removal has finished`,
     );
-  const version = present.meta?.version ?? 0;
+  const version = current.meta?.version ?? 0;
   if (request.version === 0 && !isRollback(request))
     throw new ClusterError(
       'INVALID_ARGUMENT',
@@ -88,44 +88,44 @@ function requireUpdatable(present: Service, request: UpdateServiceRequest): void
 /** Spec and digests that a rollback restores. */
 function rolledBack(
   tx: ReadTransaction,
-  present: Service,
+  current: Service,
   { rollback, toRevision = 0 }: UpdateServiceRequest,
 ): Restored {
-  const name = present.spec?.name ?? '';
+  const name = current.spec?.name ?? '';
   if (toRevision > 0) {
     if (rollback)
-      throw new ClusterError('INVALID_ARGUMENT', 'to_revision and rollback exclude each other');
-    const restored = restoredOf(tx, present, toRevision);
+      throw new ClusterError('INVALID_ARGUMENT', 'to_revision and rollback are mutually exclusive');
+    const restored = restoredOf(tx, current, toRevision);
     const resolve = (): ServiceSpec => resolveReferences(tx, restored.spec, restored.spec);
     return { ...restored, spec: explained(name, toRevision, resolve) };
   }
-  if (present.previousSpec === undefined)
+  if (current.previousSpec === undefined)
     throw new ClusterError(
       'FAILED_PRECONDITION',
       `service ${name} has no previous spec to roll back to: it was never updated`,
     );
-  const spec = resolveReferences(tx, present.previousSpec, present.previousSpec);
-  return { spec, imageDigests: present.previousImageDigests };
+  const spec = resolveReferences(tx, current.previousSpec, current.previousSpec);
+  return { spec, imageDigests: current.previousImageDigests };
 }
 
 function nextSpec(
   tx: ReadTransaction,
-  present: Service,
+  current: Service,
   request: UpdateServiceRequest,
 ): ServiceSpec {
-  return specAfter(tx, present, checkedServiceSpec(requireSpec(request.spec)));
+  return specAfter(tx, current, checkedServiceSpec(requireSpec(request.spec)));
 }
 
-/** The images of the update to resolve: those new to the service, and one whose tag should be resolved again. */
+/** The images to resolve for an update: new ones, and the main image if its tag should be resolved again. */
 function toResolve(tx: ReadTransaction, request: UpdateServiceRequest): readonly ImageToResolve[] {
   if (isRollback(request)) return [];
-  const present = findService(tx, request.ref);
-  requireUpdatable(present, request);
-  const spec = nextSpec(tx, present, request);
+  const current = findService(tx, request.ref);
+  requireUpdatable(current, request);
+  const spec = nextSpec(tx, current, request);
   return imagesToResolve({
     spec: spec.task,
-    present: present.imageDigests,
-    isReplacing: isTaskChanged(present.spec ?? spec, spec),
+    present: current.imageDigests,
+    isReplacing: isTaskChanged(current.spec ?? spec, spec),
     updatedImage:
       request.isImageUpdated === true ? mainContainer(spec.name, spec.task)?.image : undefined,
   });
@@ -136,33 +136,33 @@ function toResolve(tx: ReadTransaction, request: UpdateServiceRequest): readonly
  */
 function updated(
   tx: ReadTransaction,
-  present: Service,
+  current: Service,
   request: UpdateServiceRequest,
   found: readonly ImageDigest[],
   nowMs: number,
 ): Service {
-  requireUpdatable(present, request);
-  const restored = isRollback(request) ? rolledBack(tx, present, request) : undefined;
-  const spec = restored?.spec ?? nextSpec(tx, present, request);
-  requireNoServiceConflict(tx, present.id, spec);
+  requireUpdatable(current, request);
+  const restored = isRollback(request) ? rolledBack(tx, current, request) : undefined;
+  const spec = restored?.spec ?? nextSpec(tx, current, request);
+  requireNoServiceConflict(tx, current.id, spec);
   requireDependencies(tx, spec);
   const imageDigests =
-    restored?.imageDigests ?? digestsAfter(spec.task, present.imageDigests, found);
+    restored?.imageDigests ?? digestsAfter(spec.task, current.imageDigests, found);
   const rollbackStatus = UpdateStatus.create({
     state: UpdateState.ROLLBACK_STARTED,
     startedAtMs: nowMs,
     message: 'rollback requested by the user',
   });
   const rollback = restored && rollbackStatus;
-  const next = serviceAfter(present, { spec, imageDigests, nowMs, rollback });
-  // What it waits for may be the reason for the rollback.
+  const next = serviceAfter(current, { spec, imageDigests, nowMs, rollback });
+  // A rollback does not wait for dependencies: they may be the reason for it.
   return restored === undefined ? next : { ...next, dependencyStatus: undefined };
 }
 
 /** Services: create, read, update with rollback, remove. */
 export function serviceHandlers(options: ControlOptions, resolve: ResolveImages): ServiceHandlers {
   const { store } = options;
-  /** Reads locally, and again after a barrier if that fails: a replaced leader may have failed on stale state. */
+  /** Reads locally, and again after a barrier if that fails: a deposed leader may have read stale state. */
   const viewLatest = <T>(
     { signal }: CallContext,
     read: (tx: ReadTransaction) => T,
@@ -179,8 +179,8 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
   ): { service: Service; warnings: readonly string[] } => {
     const service = committed(result, 'service', result.value);
     const warnings = store.view((tx) => serviceWarnings(tx, service));
-    const ofImages = unknown.map((one) => unresolvedWarning(one, service.imageDigests));
-    return { service: redactService(service), warnings: [...warnings, ...ofImages] };
+    const imageWarnings = unknown.map((one) => unresolvedWarning(one, service.imageDigests));
+    return { service: redactService(service), warnings: [...warnings, ...imageWarnings] };
   };
   return {
     async createService(request: CreateServiceRequest, context) {
@@ -196,7 +196,7 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
       });
       const found = resolve(images, request.isImageUnresolved);
       const { digests, unknown } = found instanceof Promise ? await found : found;
-      // No change for a client that has cancelled the call in the meantime.
+      // Write nothing if the client has cancelled the call in the meantime.
       context.signal.throwIfAborted();
       const result = await store.update((tx) => {
         requireNameFree(tx, name);
@@ -238,16 +238,16 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
       const images = planned instanceof Promise ? await planned : planned;
       const found = resolve(images, request.isImageUnresolved);
       const { digests, unknown } = found instanceof Promise ? await found : found;
-      // No change for a client that has cancelled the call in the meantime.
+      // Write nothing if the client has cancelled the call in the meantime.
       context.signal.throwIfAborted();
       const result = await store.update((tx) => {
-        const present = findService(tx, request.ref);
+        const current = findService(tx, request.ref);
         const nowMs = options.clock.now();
-        const next = updated(tx, present, request, digests, nowMs);
-        reviseService(tx, present, next, nowMs);
-        if (next.specVersion !== present.specVersion)
+        const next = updated(tx, current, request, digests, nowMs);
+        reviseService(tx, current, next, nowMs);
+        if (next.specVersion !== current.specVersion)
           restartDependents(tx, [next.spec?.name ?? ''], nowMs);
-        return present.id;
+        return current.id;
       });
       const { value: serviceId } = result;
       options.log.info('service updated', { serviceId, isRollback: isRollback(request) });
@@ -256,9 +256,9 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
 
     async removeService(request: RemoveServiceRequest) {
       const { value: id } = await store.update((tx) => {
-        const present = findService(tx, request.ref);
-        if (!present.isRemoving) tx.update('service', { ...present, isRemoving: true });
-        return present.id;
+        const current = findService(tx, request.ref);
+        if (!current.isRemoving) tx.update('service', { ...current, isRemoving: true });
+        return current.id;
       });
       options.log.info('service removal started', { serviceId: id });
       return RemoveServiceResponse.create({ id });

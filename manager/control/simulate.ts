@@ -32,12 +32,12 @@ export function simulateHandlers({
           'INVALID_ARGUMENT',
           `too many steps (${steps.length}): use at most ${stepsMax}`,
         );
-      // IDs decide between equal nodes. With a fixed seed, the same question has the same answer.
+      // IDs break ties between nodes. A fixed seed makes the same request return the same result.
       const own = seededRandom(1);
       if (cluster === undefined) await store.readBarrier(signal);
       const state =
         cluster === undefined
-          ? present(store.readSnapshot(), images)
+          ? currentState(store.readSnapshot(), images)
           : described(cluster, own, clock.now());
       const simulated = await SimulatedCluster.of(state, clock, own, signal);
       return simulate(simulated, steps, { random: own, needsQuorum: needsQuorum(), signal });
@@ -45,7 +45,7 @@ export function simulateHandlers({
   };
 }
 
-function present(image: ReadTransaction, images: ImageIndex): SimulatedState {
+function currentState(image: ReadTransaction, images: ImageIndex): SimulatedState {
   return {
     nodes: image.list('node'),
     services: image.list('service'),
@@ -79,14 +79,14 @@ function described(cluster: DescribedCluster, random: Random, nowMs: Ms): Simula
 }
 
 function nodesOf({ nodes }: DescribedCluster, random: Random): readonly Node[] {
-  const made: Node[] = [];
+  const created: Node[] = [];
   for (const { name, count, spec = NodeSpec.create(), resources } of nodes) {
     validateNodeSpec(spec);
-    const several = Math.max(1, count);
+    const copies = Math.max(1, count);
     // One above the limit is enough to fail the check.
-    for (let at = 1; at <= several && made.length <= simulationLimits.nodesMax; at++) {
-      const hostname = several === 1 ? name : `${name}-${at}`;
-      made.push(
+    for (let at = 1; at <= copies && created.length <= simulationLimits.nodesMax; at++) {
+      const hostname = copies === 1 ? name : `${name}-${at}`;
+      created.push(
         Node.create({
           id: newId(random),
           spec,
@@ -96,5 +96,5 @@ function nodesOf({ nodes }: DescribedCluster, random: Random): readonly Node[] {
       );
     }
   }
-  return made;
+  return created;
 }

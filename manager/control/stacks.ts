@@ -46,7 +46,7 @@ type StackHandlers = Pick<
   'deployStack' | 'rollbackStack' | 'listStacks' | 'getStack' | 'listStackRevisions' | 'removeStack'
 >;
 
-/** A transaction that exceeds an entry of the log, in the words of a user. */
+/** Turns the error for a transaction that does not fit in one log entry into a user-facing message. */
 async function explained<T>(name: string, write: Promise<T>): Promise<T> {
   try {
     return await write;
@@ -61,7 +61,7 @@ async function explained<T>(name: string, write: Promise<T>): Promise<T> {
   }
 }
 
-/** Without credentials and the data of secrets. */
+/** Without credentials and secret data. */
 function redactStack(spec: StackSpec): StackSpec {
   return {
     ...spec,
@@ -71,7 +71,7 @@ function redactStack(spec: StackSpec): StackSpec {
   };
 }
 
-/** `present`: the status of the stack, which is that of its newest revision until it is done. */
+/** The latest revision has no status until its deployment finishes, so the stack's status is used instead. */
 function infoOf(revision: StackRevision, stack: Stack): StackRevisionInfo {
   const { number, meta, restoredRevision, chart } = revision;
   return StackRevisionInfo.create({
@@ -83,14 +83,14 @@ function infoOf(revision: StackRevision, stack: Stack): StackRevisionInfo {
   });
 }
 
-/** The last one that was deployed successfully, and differs from the present one. */
+/** The latest earlier revision that was deployed successfully and differs from the current one. */
 function previousGood(tx: ReadTransaction, stack: Stack): number {
-  const present = findStackRevision(tx, stack, stack.revision);
+  const current = findStackRevision(tx, stack, stack.revision);
   const found = stackRevisions(tx, stack.id).findLast(
     (one) =>
       one.number < stack.revision &&
       one.status?.state === StackState.DEPLOYED &&
-      !isSameContent(one, present),
+      !isSameContent(one, current),
   );
   if (found !== undefined) return found.number;
   throw new ClusterError(
@@ -111,7 +111,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         stackImagesToResolve(spec.services, servicesOfStack(tx, name), request.isImageUpdated),
       );
       const { digests, unknown } = await resolve(images, request.isImageUnresolved);
-      // No change for a client that has cancelled the call in the meantime.
+      // Write nothing if the client has cancelled the call in the meantime.
       signal.throwIfAborted();
       const deployment = { ...request, spec, found: digests };
       const result = await explained(

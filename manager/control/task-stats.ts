@@ -1,4 +1,4 @@
-/** What running tasks use, read on their nodes at the time of the call. */
+/** Resource usage of running tasks, read from their nodes on demand. */
 import { ClusterError, hasCode, mapBounded, messageOf } from '#lib';
 import type { Ms } from '#lib';
 import { GetTaskStatsResponse, NodeState, TaskState, WorkReadStats } from '#proto';
@@ -11,10 +11,10 @@ import { hostnameOf } from './image-progress.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { findScope } from './refs.ts';
 
-/** An answer has all of them. */
+/** Maximum tasks per call: the response is not paginated. */
 const tasksMax = 10_000;
 const refsMax = 100;
-const nodesAtOnce = 64;
+const concurrentNodesMax = 64;
 const timeoutMs: Ms = 5_000;
 
 const isStarted = (task: Task): boolean =>
@@ -22,7 +22,7 @@ const isStarted = (task: Task): boolean =>
 
 function tasksOf(tx: ReadTransaction, refs: readonly string[]): readonly Task[] {
   if (refs.length > refsMax)
-    throw new ClusterError('INVALID_ARGUMENT', `name at most ${refsMax} services and tasks`);
+    throw new ClusterError('INVALID_ARGUMENT', `specify at most ${refsMax} services and tasks`);
   const scopes = refs.map((ref) => findScope(tx, ref));
   const found =
     refs.length === 0
@@ -34,7 +34,7 @@ function tasksOf(tx: ReadTransaction, refs: readonly string[]): readonly Task[] 
   if (started.length > tasksMax)
     throw new ClusterError(
       'LIMIT_EXCEEDED',
-      `${started.length} tasks are running: name services with at most ${tasksMax} together`,
+      `${started.length} tasks are running: specify services with at most ${tasksMax} tasks in total`,
     );
   return started;
 }
@@ -53,7 +53,7 @@ function byNode(tx: ReadTransaction, tasks: readonly Task[]): readonly OnNode[] 
 
 const isDown = ({ status }: Node): boolean => status?.state === NodeState.DOWN;
 
-/** Only tasks that the node was asked for count, with names from the store. */
+/** Keeps only the tasks that the node was asked about, and adds their names from the store. */
 function labelled(stats: readonly TaskStats[], { node, tasks }: OnNode): readonly TaskStats[] {
   const totalBytes = node.description?.resources?.memoryBytes ?? 0;
   return stats.flatMap((one) => {
@@ -91,7 +91,7 @@ export function statsHandlers(options: ControlOptions): Pick<ControlHandlers, 'g
       const parts = store.view((tx) => byNode(tx, tasksOf(tx, refs)));
       const nodes = parts.map(({ node }) => node);
       await untilConnected(work, clock, nodes);
-      const answers = await mapBounded(parts, nodesAtOnce, (part) => read(part, signal));
+      const answers = await mapBounded(parts, concurrentNodesMax, (part) => read(part, signal));
       const tasks: TaskStats[] = [];
       const errors: Record<string, string> = {};
       for (const [at, { node }] of parts.entries()) {

@@ -30,9 +30,9 @@ export function triggerHandlers(options: ControlOptions): Pick<ControlHandlers, 
   return {
     async triggerService(request: TriggerServiceRequest) {
       const result = await options.store.update((tx) => {
-        const present = findService(tx, request.ref);
-        const next = triggered(present, request.run, options.clock.now());
-        if (next !== present) tx.update('service', next);
+        const current = findService(tx, request.ref);
+        const next = triggered(current, request.run, options.clock.now());
+        if (next !== current) tx.update('service', next);
         return next;
       });
       const { value, events } = result;

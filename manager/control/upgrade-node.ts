@@ -1,4 +1,4 @@
-/** Installs a package of Tessera on one node at a time. */
+/** Installs a Tessera package on one node at a time. */
 import { ClusterError } from '#lib';
 import { NodeRole, UpgradeMethod, UpgradeNodeProgress } from '#proto';
 import type { Node, UpgradeNodeHeader, UpgradePackage } from '#proto';
@@ -28,7 +28,7 @@ function packageOf(header: UpgradeNodeHeader): UpgradePackage {
 
 const nameOf = (node: Node): string => node.description?.hostname || node.id;
 
-/** Another manager that the leader does not reach: without it and the restarting one, the quorum may be lost. */
+/** Another manager that the leader cannot reach: with that one down, restarting this one could lose quorum. */
 function missingManager(tx: ReadTransaction, options: ControlOptions, node: Node): string {
   const reachable = new Map(options.managerStatus().map((one) => [one.raftId, one.reachable]));
   for (const other of tx.list('node')) {
@@ -42,7 +42,7 @@ function missingManager(tx: ReadTransaction, options: ControlOptions, node: Node
 
 function requireUpgradable(tx: ReadTransaction, options: ControlOptions, node: Node): void {
   const name = nameOf(node);
-  // Agents that do not know the request would not answer it.
+  // Agents that do not support the request would never respond.
   if (node.description?.upgradeMethod !== UpgradeMethod.PACKAGE)
     throw new ClusterError(
       'FAILED_PRECONDITION',
@@ -107,7 +107,7 @@ export function upgradeHandlers(options: ControlOptions): Pick<ControlHandlers, 
             cancel(
               error instanceof ClusterError
                 ? error
-                : new ClusterError('CANCELLED', 'the upload of the package was interrupted'),
+                : new ClusterError('CANCELLED', 'the package upload was interrupted'),
             ),
         );
         yield* progressOf(options, exchange);

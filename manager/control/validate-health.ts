@@ -3,13 +3,13 @@ import { invalid, quoted, requireCount, requireDuration, requireRange } from './
 import { limits } from './limits.ts';
 
 const portMax = 65_535;
-/** A printable path without spaces: it is a word of the request line. */
+/** A printable path without spaces: it goes into the HTTP request line. */
 const pathPattern = /^\/[!-~]{0,2047}$/;
 
-/** A fully qualified name; the protocol of the check has one byte for its length. */
+/** A fully qualified name; the check encodes its length in one byte. */
 const grpcServicePattern = /^[!-~]{0,100}$/;
 
-/** A readiness check has a test of its own. */
+/** A readiness check must specify its own test. */
 export function validateReadinessCheck(at: string, check: HealthCheck | undefined): void {
   if (check === undefined) return;
   if (check.test === undefined || check.test.kind === 'isDisabled')
@@ -20,7 +20,7 @@ export function validateReadinessCheck(at: string, check: HealthCheck | undefine
   validateHealthCheck(at, check, '--ready');
 }
 
-/** 0 and unset fields are those of the image. `flag`: start of the flags' names. */
+/** Zero and unset fields are inherited from the image. `flag`: the prefix of the flag names. */
 export function validateHealthCheck(
   at: string,
   check: HealthCheck | undefined,

@@ -1,4 +1,4 @@
-/** Commands around the start and stop of a container. */
+/** A container's post-start and pre-stop hooks. */
 import type { ContainerSpec, LifecycleHook } from '#proto';
 import { invalid, quoted, requireCount } from './invalid.ts';
 import { limits } from './limits.ts';

@@ -1,4 +1,4 @@
-/** Validates the settings of jobs, and refuses those that do not fit one. */
+/** Validates job settings, and rejects settings that do not apply to jobs. */
 import { ConcurrencyPolicyNames } from '#proto';
 import type { JobConfig, JobSchedule, ServiceSpec } from '#proto';
 import { scheduleProblem } from '../orchestrator/cron-schedule-io.ts';
@@ -12,7 +12,7 @@ function validateSchedule(schedule: JobSchedule): void {
   if (cron === '')
     throw invalid(
       `${at}.cron`,
-      '--timezone, --concurrency and other settings of scheduled jobs require --schedule',
+      '--timezone, --concurrency and other scheduled job settings require --schedule',
     );
   const problem =
     cron.length > limits.scheduleLengthMax || timezone.length > limits.scheduleLengthMax
@@ -21,7 +21,7 @@ function validateSchedule(schedule: JobSchedule): void {
   if (problem !== undefined)
     throw invalid(
       `${at}.cron`,
-      `--schedule ${quoted(cron)}: ${problem}; use minute, hour, day, month and weekday as in '0 3 * * *',` +
+      `--schedule ${quoted(cron)}: ${problem}; use minute, hour, day, month and weekday, e.g. '0 3 * * *',` +
         ' and a --timezone such as Europe/Paris',
     );
   requireEnum(`${at}.concurrency`, '--concurrency', concurrency, ConcurrencyPolicyNames);
@@ -49,7 +49,7 @@ export function validateJob(spec: ServiceSpec): void {
     if (job === undefined) return;
     throw invalid(
       'spec.job',
-      'settings of jobs, such as --schedule, --backoff-limit, --deadline and --ttl, require --mode' +
+      'job settings, such as --schedule, --backoff-limit, --deadline and --ttl, require --mode' +
         ' replicated-job or global-job',
     );
   }

@@ -17,7 +17,7 @@ function describe(port: PortConfig): string {
 
 const bothFamilies = ['0.0.0.0', '::'].join();
 
-/** 0.0.0.0 and :: together publish a port like no address does. */
+/** 0.0.0.0 and :: do not conflict: together they are equivalent to publishing without an address. */
 function isConflict(a: PortConfig, b: PortConfig): boolean {
   const [one, other] = [addressOf(a), addressOf(b)];
   return (
@@ -53,7 +53,7 @@ function validatePort(at: string, port: PortConfig): void {
 }
 
 /**
- * The published ports of one service. Two services may publish the same port of a host: the
+ * The published ports of one service. Two services may publish the same host port: the
  * scheduler keeps their tasks on different nodes.
  */
 export function validatePorts(ports: readonly PortConfig[]): void {

@@ -46,19 +46,19 @@ function withSampleValues({ name, labels }: ServiceSpec, task: TaskSpec): TaskSp
           `--mount source ${quoted(source)}: existing cannot be used with a template, because nodes are selected by volume name`,
         );
   const facts = sampleFacts(name, labels);
-  requireNodeFreeNames(task, facts);
+  requireNodeIndependentNames(task, facts);
   return fillTemplates(task, facts);
 }
 
-/** The node of a task follows from its volumes, so their names cannot depend on the node. */
-function requireNodeFreeNames(task: TaskSpec, facts: TaskFacts): void {
+/** A task's volumes determine its node, so their names cannot depend on the node. */
+function requireNodeIndependentNames(task: TaskSpec, facts: TaskFacts): void {
   const other = { ...facts, nodeId: 'other', taskId: 'other', hostname: 'other' };
   for (const { source } of clusterMountsOf(task)) {
     const names = [facts, other].map((one) => fillText(source, '--mount source', one));
     if (names[0] !== names[1])
       throw invalid(
         'spec.task.containers.mounts.source',
-        `--mount source ${quoted(source)}: use {{.Service.Name}} or {{.Task.Slot}}: the volume decides on the node and the task`,
+        `--mount source ${quoted(source)}: use {{.Service.Name}} or {{.Task.Slot}}: the name cannot depend on the node or task, because the volume determines placement`,
       );
   }
 }
@@ -89,7 +89,10 @@ function validateTask(task: TaskSpec): void {
   if (task.containers.some(({ isSidecar }) => isSidecar))
     throw invalid(`${at}.containers`, 'is_sidecar is only for init containers');
   if (task.initContainers.some((one) => !one.isSidecar && hasHooks(one)))
-    throw invalid(`${at}.init_containers`, 'post_start and pre_stop are not for init containers');
+    throw invalid(
+      `${at}.init_containers`,
+      'post_start and pre_stop are not supported for init containers',
+    );
   if (task.hostname !== '' && !hostnamePattern.test(task.hostname))
     throw invalid(
       `${at}.hostname`,

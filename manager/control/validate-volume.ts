@@ -13,7 +13,7 @@ const backupsMax = 10_000;
 /** File systems that a node mounts itself, and that need no local device. */
 const mountTypes = ['none', 'bind', 'nfs', 'nfs4', 'tmpfs'];
 
-/** As docker's local driver: type, o and device. */
+/** The options of docker's local driver: type, o and device. */
 function validateOptions(options: Readonly<Record<string, string>>): void {
   const field = 'spec.options';
   for (const [key, value] of Object.entries(options)) {
@@ -48,7 +48,7 @@ function validateBackup({ periodMs, keep, directory, url }: VolumeBackupPolicy):
   requireRange(field, '--backup-keep', keep, 1, backupsMax);
   if (url !== '') {
     if (parseStoreUrl(url).path.endsWith('.tar'))
-      throw invalid(field, `--backup-to ${quoted(url)}: use a folder, as in s3://BUCKET/FOLDER`);
+      throw invalid(field, `--backup-to ${quoted(url)}: use a directory, e.g. s3://BUCKET/FOLDER`);
     return;
   }
   if (!/^\/(?!.*(?:^|\/)\.\.(?:\/|$))./.test(directory) || directory.length > limits.pathLengthMax)

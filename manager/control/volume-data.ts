@@ -1,4 +1,4 @@
-/** Moves, backups and restores of the data of volumes. */
+/** Moves, backs up and restores volume data. */
 import { ClusterError } from '#lib';
 import {
   Availability,
@@ -44,7 +44,7 @@ function refused(message: string): ClusterError {
 function requireData(volume: Volume): void {
   if (isMountedAnywhere(volume))
     throw refused(
-      `volume ${nameOf(volume)} is storage that the nodes mount (--opt): copy its files there`,
+      `volume ${nameOf(volume)} is storage that the nodes mount (--opt): copy its files directly on that storage`,
     );
 }
 
@@ -60,13 +60,11 @@ function sourceOf(tx: ReadTransaction, volume: Volume): Node {
   );
 }
 
-function requireOpenNode(node: Node): void {
+function requireUsableNode(node: Node): void {
   if (node.status?.state !== NodeState.READY)
     throw refused(`node ${hostOf(node)} is not ready: choose another one`);
   if ((node.description?.storeVersion ?? 0) < 1)
-    throw refused(
-      `node ${hostOf(node)} does not support volumes of the cluster: update its tesserad`,
-    );
+    throw refused(`node ${hostOf(node)} does not support cluster volumes: update its tesserad`);
 }
 
 function requireObjectStores(node: Node): void {
@@ -74,7 +72,7 @@ function requireObjectStores(node: Node): void {
     throw refused(`node ${hostOf(node)} does not support object stores: update its tesserad`);
 }
 
-/** The secret of the request, or that of the volume's schedule. */
+/** The request's secret, or else the one in the volume's backup schedule. */
 const secretFor = ({ spec }: Volume, { secret }: { readonly secret: string }): string =>
   secret || (spec?.backup?.secret ?? '');
 
@@ -82,11 +80,11 @@ function startMove(tx: WriteTransaction, ref: string, nodeRef: string, nowMs: nu
   const volume = findVolume(tx, ref);
   const node = findNode(tx, nodeRef);
   requireData(volume);
-  requireOpenNode(node);
+  requireUsableNode(node);
   if (volume.nodeId === node.id)
     throw refused(`volume ${nameOf(volume)} is already on ${hostOf(node)}`);
   if (volume.nodeId === '')
-    throw refused(`volume ${nameOf(volume)} has no data yet: its first task decides`);
+    throw refused(`volume ${nameOf(volume)} has no data yet: its first task determines its node`);
   if (volume.move !== undefined)
     throw refused(
       `volume ${nameOf(volume)} is being moved: see 'tsctl volume inspect ${nameOf(volume)}'`,
@@ -104,7 +102,7 @@ function startMove(tx: WriteTransaction, ref: string, nodeRef: string, nowMs: nu
   return volume.id;
 }
 
-/** Where the archive goes: the requested node, the present one, or any ready one if that is lost. */
+/** The node to restore to: the requested one, else the volume's current node, or any ready node if that is lost. */
 function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: string): Node {
   requireData(volume);
   const name = nameOf(volume);
@@ -115,11 +113,11 @@ function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: string): No
   );
   if (user !== undefined)
     throw refused(
-      `volume ${name} is in use: stop its tasks first, as in 'tsctl service scale ${user.serviceName}=0'`,
+      `volume ${name} is in use: stop its tasks first, e.g. 'tsctl service scale ${user.serviceName}=0'`,
     );
   const chosen = nodeRef === '' ? tx.get('node', volume.nodeId) : findNode(tx, nodeRef);
   if (chosen !== undefined && (nodeRef !== '' || chosen.status?.state === NodeState.READY)) {
-    requireOpenNode(chosen);
+    requireUsableNode(chosen);
     return chosen;
   }
   const open = [...tx.list('node')].filter(
@@ -172,11 +170,11 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       await transfers.download(node.id, { ...request, store: source }, signal);
     }
     const result = await store.update((tx) => {
-      const present = findVolume(tx, volume.id);
-      if (present.epoch !== volume.epoch || present.nodeId !== volume.nodeId)
+      const current = findVolume(tx, volume.id);
+      if (current.epoch !== volume.epoch || current.nodeId !== volume.nodeId)
         throw refused(`volume ${nameOf(volume)} was used or moved in the meantime: try again`);
-      restoreTarget(tx, present, node.id);
-      tx.update('volume', { ...restoredVolume(present, node.id), epoch: next.epoch });
+      restoreTarget(tx, current, node.id);
+      tx.update('volume', { ...restoredVolume(current, node.id), epoch: next.epoch });
     });
     log.info('volume restored', { id: volume.id, nodeId: node.id });
     return committed(result, 'volume', volume.id);

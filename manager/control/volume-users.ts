@@ -54,10 +54,10 @@ export function requireUnusedVolume(tx: ReadTransaction, volume: Volume): void {
   );
 }
 
-/** The specs with type=volume mounts as if they were of the cluster, to compare their names. */
+/** The spec with only its named type=volume mounts, converted to cluster mounts so that `isMounting` can match them. */
 function withLocalMounts(spec: TaskSpec | undefined): TaskSpec | undefined {
   if (spec === undefined) return undefined;
-  const turned = (container: ContainerSpec): ContainerSpec => ({
+  const converted = (container: ContainerSpec): ContainerSpec => ({
     ...container,
     mounts: container.mounts.flatMap((mount) =>
       mount.kind === MountKind.VOLUME && mount.source !== ''
@@ -67,14 +67,14 @@ function withLocalMounts(spec: TaskSpec | undefined): TaskSpec | undefined {
   });
   return {
     ...spec,
-    containers: spec.containers.map(turned),
-    initContainers: spec.initContainers.map(turned),
+    containers: spec.containers.map(converted),
+    initContainers: spec.initContainers.map(converted),
   };
 }
 
 /**
- * FAILED_PRECONDITION if a service has folders of this name on its nodes: the next update would replace them by the
- * volume of the cluster.
+ * FAILED_PRECONDITION if a service uses local volumes with this name: its next update would replace them with the
+ * cluster volume.
  */
 export function requireNoLocalVolume(tx: ReadTransaction, name: string): void {
   for (const service of tx.list('service')) {
@@ -87,7 +87,7 @@ export function requireNoLocalVolume(tx: ReadTransaction, name: string): void {
   }
 }
 
-/** The spec in which mounts of volumes that were created for the cluster refer to them. */
+/** The spec with type=volume mounts converted to type=cluster where a cluster volume with that name exists. */
 export function resolveVolumes(tx: ReadTransaction, spec: ServiceSpec): ServiceSpec {
   const { task } = spec;
   if (task === undefined) return spec;
@@ -96,18 +96,18 @@ export function resolveVolumes(tx: ReadTransaction, spec: ServiceSpec): ServiceS
       ? tx.byName('volume', source)
       : undefined;
   const resolve = (container: ContainerSpec): ContainerSpec => {
-    const isTurned = (mount: Mount): boolean =>
+    const isConverted = (mount: Mount): boolean =>
       mount.kind === MountKind.VOLUME && volumeOf(mount) !== undefined;
-    if (!container.mounts.some(isTurned)) return container;
+    if (!container.mounts.some(isConverted)) return container;
     const mounts = container.mounts.map((mount) =>
-      isTurned(mount) ? { ...mount, kind: MountKind.CLUSTER } : mount,
+      isConverted(mount) ? { ...mount, kind: MountKind.CLUSTER } : mount,
     );
     return { ...container, mounts };
   };
-  const hasTurned = [...task.containers, ...task.initContainers].some(
+  const hasConverted = [...task.containers, ...task.initContainers].some(
     (container) => resolve(container) !== container,
   );
-  const resolved = hasTurned
+  const resolved = hasConverted
     ? {
         ...task,
         containers: task.containers.map(resolve),
@@ -120,7 +120,7 @@ export function resolveVolumes(tx: ReadTransaction, spec: ServiceSpec): ServiceS
     if (isGlobal({ spec } as Service) && !isEverywhere)
       throw invalid(
         'spec.task.containers.mounts',
-        `volume ${mount.source} has its data on one node, so a global service cannot use it: choose a name without a volume, with type=volume`,
+        `volume ${mount.source} has its data on one node, so a global service cannot use it: use type=volume with a name that no cluster volume has`,
       );
     if (mount.isExisting && volume === undefined)
       throw new ClusterError(
@@ -128,5 +128,5 @@ export function resolveVolumes(tx: ReadTransaction, spec: ServiceSpec): ServiceS
         `volume ${mount.source} not found: create it with 'tsctl volume create ${mount.source}'`,
       );
   }
-  return hasTurned ? { ...spec, task: resolved } : spec;
+  return hasConverted ? { ...spec, task: resolved } : spec;
 }

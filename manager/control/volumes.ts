@@ -1,4 +1,4 @@
-/** Volumes of the cluster: create, read, remove. */
+/** Cluster volumes: create, read, remove. */
 import { ClusterError, newId } from '#lib';
 import {
   CreateVolumeResponse,
@@ -25,13 +25,13 @@ type VolumeHandlers = Pick<
   'createVolume' | 'updateVolume' | 'listVolumes' | 'getVolume' | 'removeVolume'
 >;
 
-/** The spec with the node of the backups by id. */
+/** The spec with its backup node resolved to an id. */
 function withBackupNode(tx: ReadTransaction, spec: VolumeSpec): VolumeSpec {
   const { backup } = spec;
   if (backup === undefined) return spec;
   if (backup.url !== '') {
     const place = parseStoreUrl(backup.url);
-    // Refuses wrong credentials now, not at the time of the first backup.
+    // Rejects invalid credentials now rather than at the first backup.
     objectStoreOf(tx, backup.secret, place, backupKey(place, spec.name, 0));
     return { ...spec, backup: { ...backup, nodeId: '', directory: '' } };
   }
@@ -45,23 +45,23 @@ export function createVolume(tx: WriteTransaction, id: string, spec: VolumeSpec)
   if (tx.count('volume') >= limits.volumesMax)
     throw new ClusterError(
       'LIMIT_EXCEEDED',
-      `the cluster has at most ${limits.volumesMax} volumes: remove unused ones with 'tsctl volume prune'`,
+      `the cluster can have at most ${limits.volumesMax} volumes: remove unused ones with 'tsctl volume prune'`,
     );
   requireNoLocalVolume(tx, spec.name);
   tx.create('volume', Volume.create({ id, spec: withBackupNode(tx, spec) }));
 }
 
-/** The volume with another spec. UNIMPLEMENTED for another name or other options. */
+/** The volume with a new spec. UNIMPLEMENTED if the name or options change. */
 export function volumeAfter(tx: ReadTransaction, volume: Volume, spec: VolumeSpec): Volume {
-  const present = volume.spec;
-  const isSameStorage = JSON.stringify(spec.options) === JSON.stringify(present?.options ?? {});
-  if (spec.name !== present?.name || !isSameStorage)
+  const current = volume.spec;
+  const isSameStorage = JSON.stringify(spec.options) === JSON.stringify(current?.options ?? {});
+  if (spec.name !== current?.name || !isSameStorage)
     throw new ClusterError(
       'UNIMPLEMENTED',
-      `the name and options of volume ${present?.name ?? volume.id} cannot be changed: create a new volume`,
+      `the name and options of volume ${current?.name ?? volume.id} cannot be changed: create a new volume`,
     );
-  // The node of an unchanged schedule may be gone.
-  const isSameBackup = isSame(spec.backup, present?.backup);
+  // An unchanged schedule is not resolved again: its node may have been removed.
+  const isSameBackup = isSame(spec.backup, current?.backup);
   return { ...volume, spec: isSameBackup ? spec : withBackupNode(tx, spec) };
 }
 

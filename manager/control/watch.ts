@@ -14,7 +14,7 @@ const watchesMax = 1000;
 /** How often a watch without events gets a bookmark, ms. */
 export const bookmarkPeriodMs = 5_000;
 
-function* presentObjects(tx: ReadTransaction, serviceId: string): Iterable<StoreEvent> {
+function* currentObjects(tx: ReadTransaction, serviceId: string): Iterable<StoreEvent> {
   const old = undefined;
   const kind = 'create';
   const service = serviceId === '' ? undefined : tx.get('service', serviceId);
@@ -30,7 +30,7 @@ interface Started extends Watch {
   readonly serviceId: string;
   /** The initial state; undefined when the watch resumes from a version. */
   readonly image: ReadTransaction | undefined;
-  /** It starts at a time, not at a version. */
+  /** Whether the watch starts from a timestamp rather than a version. */
   readonly isSince: boolean;
 }
 
@@ -103,7 +103,7 @@ async function* messagesOf(
   nowMs: number,
 ): AsyncGenerator<WatchResponse> {
   if (watch.image !== undefined)
-    yield* messages.snapshot(watch.version, presentObjects(watch.image, watch.serviceId));
+    yield* messages.snapshot(watch.version, currentObjects(watch.image, watch.serviceId));
   else {
     const [first] = watch.missed;
     if (watch.isSince)

@@ -1,4 +1,4 @@
-/** What is written for a secret or config: on its own, or as part of a stack. */
+/** Validates and writes a secret or config, on its own or as part of a stack. */
 import { ClusterError } from '#lib';
 import { Secret, requireFileTemplate } from '#proto';
 import type { Config, SecretSpec } from '#proto';
@@ -42,13 +42,13 @@ function requireTemplate({ name, templateDriver }: SecretSpec, data: Uint8Array)
   if (templateDriver === '') return;
   const text = Buffer.from(data).toString();
   if (Buffer.compare(Buffer.from(text), data) !== 0)
-    throw invalid('data', `${name} is not text in UTF-8, as templates must be`);
+    throw invalid('data', `${name} is not UTF-8 text: templates must be UTF-8`);
   requireFileTemplate(text, name);
 }
 
 /**
- * LIMIT_EXCEEDED if the cluster has no room for another one. Earlier revisions of stacks make room: those first whose files
- * were replaced first.
+ * LIMIT_EXCEEDED if the cluster has no room for another one. To make room, drops earlier stack revisions,
+ * starting with those whose files were replaced longest ago.
  */
 function requireRoom(tx: WriteTransaction, kind: FileKind, data: Uint8Array): void {
   let bytes = data.length;
@@ -70,7 +70,7 @@ function requireRoom(tx: WriteTransaction, kind: FileKind, data: Uint8Array): vo
   }
   throw new ClusterError(
     'LIMIT_EXCEEDED',
-    `the cluster keeps at most ${clusterFilesMax} ${kind}s, ${clusterFileBytesMax} bytes in all:` +
+    `the cluster can store at most ${clusterFilesMax} ${kind}s, ${clusterFileBytesMax} bytes in total:` +
       ` remove unused ones with 'tsctl ${kind} rm'`,
   );
 }
@@ -96,15 +96,15 @@ export function createFile(tx: WriteTransaction, kind: FileKind, file: NewFile):
   return file.id;
 }
 
-/** Gives the name of `present` to a new revision, and returns the id of that. */
+/** Gives the name of `current` to a new revision, and returns the new revision's id. */
 export function replaceFile(
   tx: WriteTransaction,
   kind: FileKind,
-  present: File,
+  current: File,
   file: NewFile,
 ): string {
   requireRoom(tx, kind, file.data);
-  tx.update(kind, { ...present, isReplaced: true });
-  tx.create(kind, Secret.create({ ...file, revision: present.revision + 1 }));
+  tx.update(kind, { ...current, isReplaced: true });
+  tx.create(kind, Secret.create({ ...file, revision: current.revision + 1 }));
   return file.id;
 }

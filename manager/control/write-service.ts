@@ -1,4 +1,4 @@
-/** What is written for a service that is created or updated: on its own, or as part of a stack. */
+/** Validates and writes a created or updated service, on its own or as part of a stack. */
 import { ClusterError, assert } from '#lib';
 import type { Ms } from '#lib';
 import { DependencyStatus, Service, ServiceSpec } from '#proto';
@@ -33,7 +33,7 @@ export function requireNameFree(tx: ReadTransaction, name: string): void {
   throw new ClusterError(
     'ALREADY_EXISTS',
     taken.isRemoving
-      ? `service ${name} is still being removed: try again when it is gone, or choose another --name`
+      ? `service ${name} is still being removed: try again once removal has finished, or choose another --name`
       : `service ${name} already exists: choose another --name or remove it with` +
           ` 'tsctl service rm ${name}'`,
     { details: { service: taken.id } },
@@ -41,8 +41,8 @@ export function requireNameFree(tx: ReadTransaction, name: string): void {
 }
 
 /**
- * The spec with networks, allowed services, secrets and configs by id, with the volumes of the cluster, and with
- * dependencies by name. `before`: the present spec of the service.
+ * Resolves a spec's references: networks, allowed services, secrets and configs to ids, mounts to cluster volumes,
+ * and dependencies to names. `before`: the service's current spec.
  */
 export function resolveReferences(
   tx: ReadTransaction,
@@ -61,9 +61,9 @@ function modeOf(spec: ServiceSpec): string {
 
 export const isSameMode = (a: ServiceSpec, b: ServiceSpec): boolean => modeOf(a) === modeOf(b);
 
-/** A checked spec as that of an existing service. */
-export function specAfter(tx: ReadTransaction, present: Service, given: ServiceSpec): ServiceSpec {
-  const old = present.spec;
+/** Resolves a validated spec as the new spec of an existing service. */
+export function specAfter(tx: ReadTransaction, current: Service, given: ServiceSpec): ServiceSpec {
+  const old = current.spec;
   assert(old !== undefined, 'a stored service has a spec');
   const spec = keepCredentials(resolveReferences(tx, given, old), old);
   if (spec.name !== old.name)
@@ -93,7 +93,7 @@ export function newService(
 }
 
 export interface ServiceChange {
-  /** With references by id. */
+  /** With references resolved to ids. */
   readonly spec: ServiceSpec;
   readonly imageDigests: readonly ImageDigest[];
   readonly nowMs: Ms;
@@ -101,21 +101,21 @@ export interface ServiceChange {
   readonly rollback?: UpdateStatus | undefined;
 }
 
-export function serviceAfter(present: Service, change: ServiceChange): Service {
+export function serviceAfter(current: Service, change: ServiceChange): Service {
   const { spec, imageDigests, nowMs, rollback } = change;
-  const next = withSpec(present, spec, imageDigests, rollback);
-  return isJobSpec(spec) ? withJobStatus(next, present, nowMs) : next;
+  const next = withSpec(current, spec, imageDigests, rollback);
+  return isJobSpec(spec) ? withJobStatus(next, current, nowMs) : next;
 }
 
-/** The spec with which an update replaces all tasks. */
+/** The spec with `forceUpdate` incremented, so that an update replaces all tasks. */
 export const withNewTasks = (spec: ServiceSpec): ServiceSpec =>
   spec.task === undefined
     ? spec
     : { ...spec, task: { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 } };
 
 /**
- * Replaces the tasks of services that want to be restarted with those in `names`, whose tasks an update replaces. They
- * wait for all of their dependencies that get new tasks. `replaced`: services whose tasks are replaced anyway.
+ * Restarts the dependents that are set to restart with the services in `names`, whose tasks an update replaces. Each
+ * waits for all of its dependencies that get new tasks. `replaced`: services whose tasks are replaced anyway.
  */
 export function restartDependents(
   tx: WriteTransaction,
@@ -125,7 +125,7 @@ export function restartDependents(
 ): void {
   const changing = new Set(names.map((name) => name.toLowerCase()));
   const restarted: Service[] = [];
-  // Includes those added meanwhile.
+  // Also visits names that are added during the loop.
   for (const name of changing)
     for (const service of tx.byIndex('service', 'restartedWith', name)) {
       const { spec, isRemoving } = service;

@@ -118,7 +118,7 @@ async function make() {
   return { ...own, clock };
 }
 
-/** The items of a stream, or the only answer. */
+/** The items of a stream, or the single response. */
 async function resultOf(called: unknown): Promise<unknown> {
   const answer = await called;
   const isStream = typeof answer === 'object' && answer !== null && Symbol.asyncIterator in answer;
@@ -142,7 +142,7 @@ for (const [name, { call, answer }] of Object.entries(cases))
   });
 
 for (const [name, { call }] of Object.entries(cases))
-  test(`if leadership is lost while ${name} waits, the client has to ask the next leader`, async (t) => {
+  test(`if leadership is lost while ${name} waits, the client must retry on the next leader`, async (t) => {
     const { clock, control, work } = await make();
     clock.after(1_000, () => work.stop());
     const refused = refusal(resultOf(call(control)));

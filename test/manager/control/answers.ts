@@ -17,7 +17,7 @@ import { aCall, aReadyNode, aSpec, makeTestControl } from '../../_support/contro
 
 const call = aCall();
 
-/** Requests `write` while watchers get the next commit, so that it is the commit right after. */
+/** Requests `write` while watchers are notified of the next commit, so that it lands in the commit right after. */
 function rightAfter(store: Store, write: (tx: WriteTransaction) => void): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const watching = store.watch(() => {

@@ -1,4 +1,4 @@
-/** Invalid container options are refused with a remedy. */
+/** Invalid container options are rejected with a message that says what to do. */
 import test from 'ava';
 import {
   ContainerSpec,

@@ -18,7 +18,7 @@ import { FakeWorker } from '../../_support/fake-worker.ts';
 import { aTask } from '../../_support/objects.ts';
 import { VirtualClock } from '../../_support/virtual-clock.ts';
 
-/** Service web with the tasks 1 to 3: running on n1, pending, and running on a node that is down. */
+/** Service web with tasks 1 to 3: running on n1, pending, and running on a node that is down. */
 async function make() {
   const clock = new VirtualClock();
   const managerAddress = (id: string) => (id === 'm2' ? 'm2:7377' : undefined);
@@ -51,7 +51,7 @@ async function make() {
   return { ...own, clock, worker, task, open };
 }
 
-test('the node of the task is asked to connect to the manager that was called', async (t) => {
+test('the node running the task is asked to connect to the manager that was called', async (t) => {
   const { open, worker } = await make();
   for (const ref of ['web', 'web.1', 't1'])
     t.like(await open(ref), { taskId: 't1', nodeId: 'n1' }, ref);
@@ -62,9 +62,9 @@ test('the node of the task is asked to connect to the manager that was called', 
   t.is(ExecStart.decode(request).ref, 't1');
 });
 
-test('a name means the running task of its slot, an id only that task', async (t) => {
+test('a task name resolves to the running task in its slot, an id only to that task', async (t) => {
   const { open, store, task } = await make();
-  // As during an update: the new one does not run yet.
+  // As during an update: the new task is not running yet.
   await store.update((tx) => tx.create('task', task(1, 'n1', TaskState.PREPARING, 'new')));
   t.is((await open('web.1')).taskId, 't1');
   t.is(
@@ -73,7 +73,7 @@ test('a name means the running task of its slot, an id only that task', async (t
   );
 });
 
-test('what cannot work is refused at once', async (t) => {
+test('requests that cannot succeed are rejected immediately', async (t) => {
   const { open, store } = await make();
   t.regex(await refusal(open('web.2')), /^FAILED_PRECONDITION: task t2 is not running \(PENDING\)/);
   t.is(await refusal(open('web.3')), 'UNAVAILABLE: node host2 is down');
@@ -93,7 +93,7 @@ const ofCompose = (name: string, service: string, isSidecar = false): ContainerS
     labels: { 'com.docker.compose.project': 'my_shop', 'com.docker.compose.service': service },
   });
 
-test('a service whose guests wait until it is healthy is entered itself, not the first guest', async (t) => {
+test('exec enters the container of the service itself, not the first guest, when it runs as a sidecar', async (t) => {
   const { open, store, task, worker } = await make();
   const spec = TaskSpec.create({
     containers: [ofCompose('proxy', 'proxy')],
@@ -109,7 +109,7 @@ test('a service whose guests wait until it is healthy is entered itself, not the
   t.deepEqual(asked, ['vpn', '']);
 });
 
-test('a service of a Compose file that is a container of another one is named with that', async (t) => {
+test('the error for a Compose service that runs as a container of another service names that service', async (t) => {
   const { open, store } = await make();
   const task = TaskSpec.create({
     containers: [ofCompose('main', 'vpn'), ofCompose('web-proxy', 'web.proxy')],
@@ -120,12 +120,12 @@ test('a service of a Compose file that is a container of another one is named wi
   for (const ref of ['my_shop_web-proxy', 'my_shop_web-proxy.1'])
     t.is(
       await refusal(open(ref)),
-      `NOT_FOUND: service or task "${ref}" not found: it is a container of service my_shop_vpn, as in 'tsctl exec -c web-proxy my_shop_vpn'`,
+      `NOT_FOUND: service or task "${ref}" not found: it is a container of service my_shop_vpn: use e.g. 'tsctl exec -c web-proxy my_shop_vpn'`,
     );
   t.regex(await refusal(open('my_shop_web')), /see 'tsctl service ls'$/);
 });
 
-test('a node of an older version is named', async (t) => {
+test('the error names a node that runs an older version', async (t) => {
   const { open, work, worker } = await make();
   work.nodeConnected('n1', worker.send);
   t.regex(

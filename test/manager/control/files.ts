@@ -63,13 +63,13 @@ test('names, sizes and files that are in use are checked', async (t) => {
   );
 });
 
-test('the cluster keeps a limited amount of secrets', async (t) => {
+test('the cluster limits how much secret data it stores', async (t) => {
   const { control } = await makeTestControl();
   const data = new Uint8Array(512_000);
   for (let at = 0; at < 49; at++)
     await control.createSecret({ spec: named(`s${at}`), data }, aCall());
   const more = control.createSecret({ spec: named('more'), data }, aCall());
-  t.regex(await refusal(more), /^LIMIT_EXCEEDED: the cluster keeps at most 5000 secrets/);
+  t.regex(await refusal(more), /^LIMIT_EXCEEDED: the cluster can store at most 5000 secrets/);
 });
 
 test('a service refers to secrets by id, and each file has its own target', async (t) => {
@@ -157,7 +157,7 @@ test('TestSecretsUpdate: a rotation updates the services, and a rollback returns
   t.regex(await refusal(control.removeSecret({ ref: 'db' }, aCall())), /in use by service web/);
 });
 
-test('a rollback to a revision that was removed uses the present one', async (t) => {
+test('a rollback to a revision that was removed uses the current one', async (t) => {
   const own = await withSecret();
   const { control, store } = own;
   const before = await createService(own, { secrets: [refer('db')] });
@@ -180,7 +180,7 @@ test('a template is checked when it is stored', async (t) => {
     refusal(control.createSecret({ spec: named('x', { templateDriver }), data }, aCall()));
   t.regex(await create('jinja', bytes('x')), /unknown --template-driver "jinja": use golang/);
   t.regex(await create('golang', bytes('{{.Task')), /^INVALID_SPEC: template: x:1/);
-  t.regex(await create('golang', Buffer.from([0xff])), /not text in UTF-8/);
+  t.regex(await create('golang', Buffer.from([0xff])), /not UTF-8 text/);
   t.is(await create('golang', bytes('{{secret "a"}} {{.Node.Hostname}}')), 'accepted');
   const rotated = control.rotateSecret({ ref: 'x', data: bytes('{{none}}') }, aCall());
   t.regex(await refusal(rotated), /function "none" not defined/);

@@ -47,7 +47,7 @@ async function update(world: TestControl, change: (spec: ServiceSpec) => Service
 const trigger = ({ control }: TestControl, run: number, ref = 'job') =>
   control.triggerService(TriggerServiceRequest.create({ ref, run }), call);
 
-test('a job runs when it is created and after each update, also of a label', async (t) => {
+test('a job runs when it is created and after each update, even a label change', async (t) => {
   const world = await makeTestControl();
   const { service } = await create(world, aJob());
   t.like(service?.jobStatus, { lastRun: 1, nextStartAtMs: 0 });
@@ -57,7 +57,7 @@ test('a job runs when it is created and after each update, also of a label', asy
   t.is(changed?.updateStatus, undefined);
 });
 
-test('a scheduled job has its next start from the beginning, and keeps it in updates', async (t) => {
+test('a scheduled job gets its next start time on creation, and keeps it across updates', async (t) => {
   const world = await makeTestControl();
   const { service } = await create(world, aJob({ schedule: daily }));
   const nextMs = service?.jobStatus?.nextStartAtMs ?? 0;
@@ -97,7 +97,7 @@ for (const [what, spec, message] of refused)
     t.regex(await refusal(create(await makeTestControl(), spec)), message);
   });
 
-test('why leaves out completed tasks, and says how the last run ended and when the next starts', async (t) => {
+test('why omits completed tasks, and says how the last run ended and when the next starts', async (t) => {
   const world = await makeTestControl();
   const { service } = await create(world, aJob({ schedule: daily }));
   await trigger(world, 1);
@@ -121,7 +121,7 @@ test('why leaves out completed tasks, and says how the last run ended and when t
   t.regex(notes[1] ?? '', /^the next run starts in \d+ min$/);
 });
 
-test('only the newest run counts, and each slot once', async (t) => {
+test('only the latest run is counted, and each slot only once', async (t) => {
   const world = await makeTestControl();
   const { service } = await create(world, aJob());
   await update(world, (spec) => ({ ...spec, labels: { a: 'b' } }));

@@ -375,7 +375,7 @@ const refusedDefaults: readonly (readonly [Partial<NetworkDefaults>, string])[] 
 ];
 
 for (const [defaults, text] of refusedDefaults) {
-  test(`a cluster is not founded with ${text}`, (t) => {
+  test(`a cluster cannot be created with ${text}`, (t) => {
     const networks = NetworkDefaults.create(defaults);
     const error = t.throws(() => checkedClusterSpec(ClusterSpec.create({ networks })));
     t.true(error.message.includes(text), error.message);

@@ -1,4 +1,4 @@
-/** No method returns a secret, but those that are there for it: every method of the API, those added later included. */
+/** No API method returns a secret, except those meant to. Covers every method, including any added later. */
 import test from 'ava';
 import { ClusterLock, ClusterSpec, ContainerSpec, ControlService, FileReference } from '#proto';
 import { ConfigSpec, NetworkSpec, VolumeSpec } from '#proto';
@@ -10,12 +10,12 @@ import type { TestControl } from '../../_support/control.ts';
 
 type AnyMethod = Method<unknown, unknown>;
 
-/** A part of every secret here. */
+/** A marker contained in every secret in this test. */
 const mark = 'CONFIDENTIAL';
 const hidden = Buffer.from(mark);
 const registryAuth = RegistryAuth.create({ username: 'ann', password: mark, identityToken: mark });
 
-/** They return tokens and keys, to people who ask for these. */
+/** Methods whose purpose is to return tokens and keys. */
 const revealing = ['getJoinTokens', 'rotateJoinToken', 'getUnlockKey', 'rotateUnlockKey'];
 
 /** Names and ids of the objects below. */
@@ -87,7 +87,7 @@ function requestsOf({ request }: AnyMethod): readonly unknown[] {
   return named.length === 0 ? [request.create()] : refs.map(make);
 }
 
-test('no answer contains a secret', async (t) => {
+test('no response contains a secret', async (t) => {
   const { control } = await filled();
   const all = Object.entries(ControlService) as unknown as [keyof typeof control, AnyMethod][];
   const isRead = (name: string): boolean => /^(?:get|list)/.test(name);
@@ -115,7 +115,7 @@ test('no answer contains a secret', async (t) => {
 test('watches contain no secrets', async (t) => {
   const { control } = await filled();
   const abort = new AbortController();
-  // The kept changes, with the objects before them.
+  // The retained changes, including the previous version of each object.
   const request = WatchRequest.create({ isDetailed: true, sinceMs: 1 });
   const kinds = new Set<string | undefined>();
   for await (const message of control.watch(request, aCall({ kind: 'local' }, abort.signal))) {

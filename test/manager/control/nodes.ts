@@ -136,7 +136,7 @@ test('invalid node settings are refused', async (t) => {
   );
 });
 
-test('ignoring budgets ends with the drain', async (t) => {
+test('budgets are ignored only until the drain ends', async (t) => {
   const own = await withNodes();
   const update = async (availability: Availability): Promise<boolean | undefined> => {
     const next = NodeSpec.create({ availability, drainIgnoresBudgets: true });
@@ -158,7 +158,7 @@ test('a manager that is needed for the quorum is not demoted', async (t) => {
   t.is(await demote('w1'), 'accepted', 'a worker stays one');
 });
 
-test('a node can be removed when it is down or with force, a manager never', async (t) => {
+test('a node can be removed when it is down or with force, but never while it is a manager', async (t) => {
   const own = await withNodes();
   const remove = (ref: string, force = false): Promise<string> =>
     refusal(own.control.removeNode(RemoveNodeRequest.create({ ref, force }), call));
@@ -297,6 +297,6 @@ test('a node that is older than the cluster version cannot be promoted', async (
   const request = UpdateNodeRequest.create({ ref: 'w1', spec: spec({ role: NodeRole.MANAGER }) });
   await t.throwsAsync(control.updateNode(request, call), {
     message:
-      /^tesserad on host3 is too old for a manager of this cluster: .*: update tesserad there/,
+      /^tesserad on host3 is too old to be a manager of this cluster: .*: update tesserad there/,
   });
 });

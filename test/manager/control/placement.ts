@@ -182,7 +182,7 @@ const refused: readonly (readonly [string, ReturnType<typeof aSpec>, string])[] 
   ],
 ];
 for (const [name, spec, message] of refused) {
-  test(`${name}: refused with what to do`, async (t) => {
+  test(`${name}: rejected with advice`, async (t) => {
     const { control } = await makeTestControl();
     t.is(await refusal(control.createService({ spec }, aCall())), `INVALID_SPEC: ${message}`);
   });

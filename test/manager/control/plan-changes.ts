@@ -74,7 +74,7 @@ test('an update without an effect is an empty plan', async (t) => {
   t.deepEqual([objects, tasks, waits], [[], [], []]);
 });
 
-test('a plan says what fits nowhere, why, what would help, and how the update ends', async (t) => {
+test('a plan says which tasks are unschedulable, why, what would help, and how the update ends', async (t) => {
   const own = await webWorld();
   const change = (spec: ServiceSpec): ServiceSpec => ({
     ...spec,
@@ -93,7 +93,7 @@ test('a plan says what fits nowhere, why, what would help, and how the update en
   );
 });
 
-test('an invalid change is refused as the change itself would be', async (t) => {
+test('an invalid change is rejected in a plan just as it would be when applied', async (t) => {
   const own = await webWorld();
   const change = updateOf(own, 'web', withContainer({ image: '' }));
   const request =
@@ -116,12 +116,12 @@ async function kept(own: PlanWorld, change = withReplicas(4)): Promise<Uint8Arra
   return (await answered<PlanChangesResponse>(own, answer)).sealed;
 }
 
-test('a kept plan is applied, with credentials that nobody can read in it', async (t) => {
+test('a saved plan is applied, and the credentials in it are encrypted', async (t) => {
   const own = await webWorld();
   const sealed = await kept(own, withContainer({ registryAuth: auth, image: 'registry/web:2' }));
   t.false(Buffer.from(sealed).includes('hunter2'));
   t.false(Buffer.from(sealed).includes('registry/web'));
-  // Its status has changed since, and nothing that matters.
+  // Only the status has changed since, which does not affect the plan.
   await own.world.changeService(serviceNamed(own, 'web').id, (service) => ({ ...service }));
   const answer = await answered<ApplyPlanResponse>(own, own.control.applyPlan({ sealed }, aCall()));
   t.is(answer.answer?.kind, 'updateService');
@@ -130,7 +130,7 @@ test('a kept plan is applied, with credentials that nobody can read in it', asyn
   t.deepEqual([container?.image, container?.registryAuth], ['registry/web:2', auth]);
 });
 
-test('a kept plan is refused once it would do something else, and says why', async (t) => {
+test('a saved plan is rejected with the reason if the result would differ', async (t) => {
   const own = await webWorld();
   const applied = async (sealed: Uint8Array): Promise<string> => {
     const answer = refusal(own.control.applyPlan({ sealed }, aCall()));

@@ -23,7 +23,7 @@ async function raise(own: TestControl, storeVersion: number): Promise<void> {
   });
 }
 
-/** A control API whose managers all know revisions. */
+/** A control API whose managers all support revisions. */
 async function upToDate(): Promise<TestControl> {
   const own = await makeTestControl();
   await raise(own, 2);
@@ -88,7 +88,7 @@ test('the last ten revisions are kept, and a rollback to one keeps the replicas'
   t.is(await refusal(restore(own, 15)), 'FAILED_PRECONDITION: service web already has revision 15');
 });
 
-test('scaling, forced updates, new credentials and rotations make no revision', async (t) => {
+test('scaling, forced updates, new credentials and rotations create no revision', async (t) => {
   const own = await upToDate();
   const spec = SecretSpec.create({ name: 'db' });
   await own.control.createSecret({ spec, data: Buffer.from('one') }, aCall());
@@ -105,7 +105,7 @@ test('scaling, forced updates, new credentials and rotations make no revision', 
   t.deepEqual(numbers(await history(own)), [2, 1]);
 });
 
-test('earlier revisions do not keep a secret, and a rollback names the missing one', async (t) => {
+test('earlier revisions do not block the removal of a secret, and a rollback names the missing one', async (t) => {
   const own = await upToDate();
   const spec = SecretSpec.create({ name: 'db' });
   const store = (text: string): Promise<unknown> =>
@@ -124,7 +124,7 @@ test('earlier revisions do not keep a secret, and a rollback names the missing o
   t.is((await restore(own, 1)).spec?.task?.containers[0]?.secrets[0]?.name, 'db');
 });
 
-test('a rollback uses the present credentials of a registry, or else those of its time', async (t) => {
+test('a rollback uses the current registry credentials, or else those stored with the revision', async (t) => {
   const own = await upToDate();
   const auth = (password: string): RegistryAuth =>
     RegistryAuth.create({ username: 'ann', password });
@@ -151,7 +151,7 @@ test('large specs leave room for fewer revisions', async (t) => {
   t.deepEqual(numbers(await history(own)), [7, 6, 5, 4, 3]);
 });
 
-test('managers that do not know revisions never see one', async (t) => {
+test('managers that do not support revisions never see one', async (t) => {
   const own = await upToDate();
   await raise(own, 0);
   await created(own, {});

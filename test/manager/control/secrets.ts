@@ -64,7 +64,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   listStackRevisions: { ref: 'shop' },
   removeStack: { ref: 'shop' },
   upgradeNode: undefined,
-  // Their output is that of processes.
+  // These return process output.
   exec: undefined,
   openExec: undefined,
   updateService: { ref: 'web', spec: { ...spec, labels: { a: 'b' } } },

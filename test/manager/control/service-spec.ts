@@ -275,7 +275,7 @@ const refused: readonly (readonly [ServiceSpec, string])[] = [
   ],
 ];
 
-test('every invalid service spec is refused with one line that says what to do', async (t) => {
+test('every invalid service spec is rejected with one line that says what to do', async (t) => {
   const { control, store } = await makeTestControl();
   for (const [spec, text] of refused)
     t.is(await refusal(control.createService({ spec }, aCall())), text);

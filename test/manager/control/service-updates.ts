@@ -3,7 +3,7 @@ import { CanaryState, Service, ServiceSpec, UpdateConfig, UpdateState, UpdateSta
 import { aCall, makeTestControl, refusal } from '../../_support/control.ts';
 import { aTask } from '../../_support/objects.ts';
 
-test('an update is paused, resumed and promoted only when that makes sense', async (t) => {
+test('an update can be paused, resumed or promoted only in the right state', async (t) => {
   const { control, store } = await makeTestControl();
   const update = UpdateConfig.create({ canary: 1 });
   const spec = ServiceSpec.create({ name: 'web', update });
@@ -24,14 +24,14 @@ test('an update is paused, resumed and promoted only when that makes sense', asy
       .then((answer) => answer.service?.updateStatus);
   t.regex(await refusal(pause()), /service web has no update in progress$/);
   t.regex(await refusal(resume()), /service web has no paused update$/);
-  t.regex(await refusal(resume(true)), /has no update that waits for its promotion$/);
+  t.regex(await refusal(resume(true)), /has no update awaiting promotion$/);
   await store.update((tx) => tx.create('task', aTask({ serviceId: 's1', specVersion: 1 })));
   t.is(await pause(), UpdateState.PAUSED, 'before its first step');
   t.is(await pause(), UpdateState.PAUSED, 'again');
   t.is((await resume())?.state, UpdateState.UPDATING);
   t.regex(await refusal(resume(true)), /canary tasks of service web are still being updated/);
   await set({ state: UpdateState.PAUSED, canary: CanaryState.WAITING });
-  t.regex(await refusal(resume()), /waits for its promotion: use 'tsctl service promote web'/);
+  t.regex(await refusal(resume()), /is awaiting promotion: use 'tsctl service promote web'/);
   t.like(await resume(true), { state: UpdateState.UPDATING, canary: CanaryState.PROMOTED });
   await set({ state: UpdateState.ROLLBACK_STARTED });
   t.is(await pause(), UpdateState.ROLLBACK_PAUSED);

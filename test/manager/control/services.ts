@@ -100,12 +100,12 @@ test('TestCreateServiceConflict: a name in use is refused regardless of case, an
   await own.control.removeService(RemoveServiceRequest.create({ ref: 'web' }), call);
   t.is(
     await again(),
-    'ALREADY_EXISTS: service WEB is still being removed: try again when it is gone, or choose' +
+    'ALREADY_EXISTS: service WEB is still being removed: try again once removal has finished, or choose' +
       ' another --name',
   );
 });
 
-test('TestCreateServiceMultipleTimes: a name is free again when its service is gone', async (t) => {
+test('TestCreateServiceMultipleTimes: a name is free again once its service is removed', async (t) => {
   const own = await makeTestControl();
   for (let time = 0; time < 3; time++) {
     const { id } = await create(own);
@@ -127,7 +127,7 @@ test('a service is found by id, id prefix and name', async (t) => {
   );
 });
 
-test('the name that a service has in its Compose file leads to the complete one', async (t) => {
+test('the error for a name from a Compose file suggests the full service name', async (t) => {
   const own = await makeTestControl();
   await create(own, aSpec({ name: 'shop_db', labels: { 'com.docker.stack.namespace': 'shop' } }));
   t.is(await refusal(get(own, 'db')), 'NOT_FOUND: service db not found: do you mean shop_db?');
@@ -230,7 +230,7 @@ test('removing a service is idempotent, and it can no longer be updated', async 
   t.deepEqual(await get(own, 'web'), removing);
   t.is(
     await refusal(update(own, removing, replicas(1))),
-    'FAILED_PRECONDITION: service web is being removed: create it again when it is gone',
+    'FAILED_PRECONDITION: service web is being removed: create it again once removal has finished',
   );
 });
 
@@ -304,7 +304,7 @@ test('TestServiceListWithStatuses: counts include running tasks on nodes that ar
   t.deepEqual(list.counts, [counts]);
 });
 
-test('a global service wants one task per node, also while an update starts the new one first', async (t) => {
+test('a global service has one desired task per node, even during a start-first update', async (t) => {
   const own = await makeTestControl();
   const mode = { kind: 'global', global: GlobalMode.create() } as const;
   const { id } = await create(own, aSpec({ mode }));
@@ -378,7 +378,7 @@ test('a fixed host port with more replicas than nodes causes a warning', async (
   ]);
 });
 
-test('a volume that has to exist, but is on no node, causes a warning', async (t) => {
+test('a volume that must exist but is on no node causes a warning', async (t) => {
   const own = await makeTestControl();
   const description = NodeDescription.create({ volumes: ['data'] });
   await own.store.update((tx) => tx.create('node', { ...aReadyNode('n1', 'host1'), description }));

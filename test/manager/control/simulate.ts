@@ -149,7 +149,7 @@ test('when most nodes are lost at once, tasks are not replaced, and a note says 
   t.regex(removed, /^2 tasks move\.$/m);
 });
 
-test('tasks wait for a lost node that has their data, which is moved from a drained one', async (t) => {
+test('tasks wait for a lost node that has their data, but data on a drained node is moved', async (t) => {
   const mount = Mount.create({ kind: MountKind.CLUSTER, source: 'data', target: '/data' });
   const tasks = running('db', ['a1']).map((task) => {
     const containers = [ContainerSpec.create({ image: 'db', mounts: [mount] })];

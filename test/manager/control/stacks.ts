@@ -68,7 +68,7 @@ const deploy = (
 const textsOf = (changes: readonly StackChange[]): string[] =>
   changes.map(({ kind, type, name }) => `${StackChangeKindNames[kind]} ${type} ${name}`);
 
-test('a stack is created as one, and a second deployment changes nothing', async (t) => {
+test('a stack is created atomically, and a second deployment changes nothing', async (t) => {
   const world = await makeTestControl();
   const first = await deploy(world, aStack());
   t.deepEqual(textsOf(first.changes), [
@@ -101,7 +101,7 @@ test('only what has changed is written; new content of a secret reaches its serv
   t.is(next.stack?.revision, 2);
 });
 
-test('a stack that is refused leaves nothing behind', async (t) => {
+test('a rejected stack leaves nothing behind', async (t) => {
   const world = await makeTestControl();
   const services = [
     aServiceSpec('shop_web'),
@@ -164,7 +164,7 @@ test('a rollback returns to the earlier content, and reads never return secrets'
   );
 });
 
-test('a secret keeps its content when the client does not know it', async (t) => {
+test('a secret keeps its content when the client does not send it', async (t) => {
   const world = await makeTestControl();
   const spec = SecretSpec.create({ name: 'shop_password' });
   const kept = aStack({ secrets: [StackSecret.create({ spec, isKept: true })], configs: [] });

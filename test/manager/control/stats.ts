@@ -17,7 +17,7 @@ import type { FakeWorkStream } from '../../_support/fake-worker.ts';
 import { aTask } from '../../_support/objects.ts';
 import { VirtualClock } from '../../_support/virtual-clock.ts';
 
-/** Answers for the tasks that it is asked for, and for one that it is not. */
+/** Returns stats for the requested tasks, plus one that was not requested. */
 function answer(stream: FakeWorkStream): void {
   const { kind } = stream.request;
   const ids = kind?.kind === 'readStats' ? kind.readStats.taskIds : [];
@@ -61,7 +61,7 @@ async function make() {
   return { ...own, read };
 }
 
-test('running tasks are read on their nodes; nodes without an answer are named', async (t) => {
+test('stats of running tasks are read from their nodes; nodes that do not respond are listed', async (t) => {
   const { read } = await make();
   const { tasks, errors } = await read();
   const named = { serviceName: 'web', slot: 1, nodeId: 'n1', nodeHostname: 'host1' };
@@ -80,5 +80,5 @@ test('only the named services and tasks are read, each once', async (t) => {
   t.deepEqual(await read('web.4'), { tasks: [], errors: {} }, 'it has ended');
   t.regex(await refusal(read('none')), /^NOT_FOUND: service or task "none" not found/);
   const many = Array.from({ length: 101 }, () => 'web');
-  t.regex(await refusal(read(...many)), /^INVALID_ARGUMENT: name at most 100/);
+  t.regex(await refusal(read(...many)), /^INVALID_ARGUMENT: specify at most 100/);
 });

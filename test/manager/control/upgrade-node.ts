@@ -98,7 +98,7 @@ function receiver(own: Awaited<ReturnType<typeof make>>, id: string): FakeWorker
   });
 }
 
-test('a package reaches the node, which may then be silent while it restarts', async (t) => {
+test('a package reaches the node, which may then miss heartbeats while it restarts', async (t) => {
   const own = await make();
   const worker = receiver(own, 'w1');
   t.is(await own.run(upload('worker1')), 'ok 300 bytes');
@@ -107,7 +107,7 @@ test('a package reaches the node, which may then be silent while it restarts', a
   t.is(kind?.kind === 'upgrade' ? kind.upgrade.version : '', valid.version);
 });
 
-test('nodes that do not know the request never get it', async (t) => {
+test('nodes that do not support the request never get it', async (t) => {
   const own = await make();
   const old = receiver(own, 'old');
   t.regex(await own.run(upload('old')), /^FAILED_PRECONDITION: node old does not accept packages/);

@@ -1,4 +1,4 @@
-/** The rules for volumes of the cluster, and for mounts that refer to them. */
+/** The rules for cluster volumes, and for mounts that refer to them. */
 import test from 'ava';
 import {
   CreateServiceRequest,
@@ -56,7 +56,7 @@ const createVolume = (
 const kindOf = (service: Service | undefined): MountKind | undefined =>
   service?.spec?.task?.containers[0]?.mounts[0]?.kind;
 
-test('a mount belongs to the cluster if its volume was created before the service', async (t) => {
+test('a mount uses the cluster volume if the volume was created before the service', async (t) => {
   const control = await makeTestControl();
   t.is(kindOf(await createService(control, mounting('old', { source: 'shared' }))), VOLUME);
   t.is(
@@ -81,7 +81,7 @@ test('a mount belongs to the cluster if its volume was created before the servic
   );
 });
 
-test('names for each slot are resolved; those that depend on the node are refused', async (t) => {
+test('per-slot names are resolved; names that depend on the node are rejected', async (t) => {
   const control = await makeTestControl();
   const slots = mounting('kv', { kind: CLUSTER, source: 'kv-{{.Task.Slot}}' });
   await createService(control, slots);
@@ -89,7 +89,7 @@ test('names for each slot are resolved; those that depend on the node are refuse
     await refusal(
       createService(control, mounting('a', { kind: CLUSTER, source: '{{.Node.Hostname}}' })),
     ),
-    /^INVALID_SPEC: .*the volume decides on the node/,
+    /^INVALID_SPEC: .*the name cannot depend on the node/,
   );
   t.regex(
     await refusal(
@@ -125,7 +125,7 @@ test('invalid volumes are refused with the reason', async (t) => {
   t.regex(await refusal(createVolume(control, { name: 'X' })), /^ALREADY_EXISTS/);
 });
 
-test('a lost node with the data of a volume is removed only by force', async (t) => {
+test('a lost node that holds volume data can only be removed with force', async (t) => {
   const control = await makeTestControl();
   await createVolume(control, { name: 'db' });
   await control.store.update((tx) => {

@@ -45,7 +45,7 @@ async function make(options: TestControlOptions = {}): Promise<TestControl> {
   return own;
 }
 
-/** A watch that has got its first message, or ended. It is closed after the test. */
+/** A watch that has received its first message, or ended. It is closed after the test. */
 async function open(
   t: ExecutionContext,
   own: TestControl,
@@ -297,7 +297,7 @@ test('a watch that fell behind can be resumed', async (t) => {
   await watch.close();
 });
 
-test('a watch since a time gets the kept changes from then on, and says since when all are kept', async (t) => {
+test('a watch from a timestamp gets the retained changes since then, and reports how far back history is complete', async (t) => {
   const clock = new VirtualClock();
   const own = await make({ clock, keep: { commits: 3, bytes: 1 << 20 } });
   const times: number[] = [];
@@ -319,7 +319,7 @@ test('a watch since a time gets the kept changes from then on, and says since wh
   t.deepEqual(await since(Number.MAX_SAFE_INTEGER), [`${times[0]} `, '0 ']);
 });
 
-test('only a detailed watch has secrets, without their data, and objects before their updates', async (t) => {
+test('only a detailed watch includes secrets (without data) and the previous versions of updated objects', async (t) => {
   const own = await make();
   const plain = await open(t, own);
   const detailed = await open(t, own, '', 0, { isDetailed: true });

@@ -265,7 +265,7 @@ test('why shows how a task ended and what follows', async (t) => {
   );
 });
 
-test('why counts restart attempts as the orchestrator: of this version, and within the window', async (t) => {
+test('why counts restart attempts like the orchestrator: for this version only, and within the window', async (t) => {
   const failedAgo = (id: number, ms: number, specVersion = 1): Task => {
     const shape = {
       ...on,
