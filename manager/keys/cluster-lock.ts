@@ -5,14 +5,14 @@ import { formatUnlockKey } from './unlock-key.ts';
 
 /** The lock for `spec`. `freshKey` is used when autolock is turned on. */
 export function lockFor(
-  present: ClusterLock | undefined,
+  current: ClusterLock | undefined,
   spec: ClusterSpec,
   freshKey: Uint8Array,
 ): ClusterLock | undefined {
-  const isLocked = isLocking(present);
-  if (spec.autolockManagers === isLocked) return present;
+  const isLocked = isLocking(current);
+  if (spec.autolockManagers === isLocked) return current;
   const unlockKey = spec.autolockManagers ? freshKey : new Uint8Array(0);
-  return ClusterLock.create({ unlockKey, version: (present?.version ?? 0) + 1 });
+  return ClusterLock.create({ unlockKey, version: (current?.version ?? 0) + 1 });
 }
 
 /** The lock with a new key; FAILED_PRECONDITION when autolock is off. */

@@ -1,6 +1,6 @@
 /**
- * Encryption at rest: the keys of a node (`keyring-io.ts`), and the cluster's lock, with which managers
- * have to be unlocked by an operator after a restart. Owns cluster.lock, together with `control`.
+ * Encryption at rest: a node's keys (`keyring-io.ts`), and the cluster's lock (autolock), which requires an
+ * operator to unlock managers after a restart. Owns cluster.lock, together with `control`.
  */
 export { lockFor } from './cluster-lock.ts';
 export { syncKeys } from './key-sync.ts';

@@ -27,9 +27,9 @@ export interface KeySyncOptions {
 }
 
 /**
- * Runs on every manager: applies the cluster's lock to its keys, and completes changes of the data key,
+ * Runs on every manager: applies the cluster's lock to its keys, and completes data key rotations,
  * even after a restart. Level-triggered: a manager that was offline when the lock changed catches up.
- * Runs until the signal; never rejects.
+ * Runs until the signal aborts; never rejects.
  */
 export async function syncKeys(options: KeySyncOptions, signal: AbortSignal): Promise<void> {
   const { store, clock, random, log } = options;
@@ -69,11 +69,11 @@ async function follow(options: KeySyncOptions): Promise<void> {
   if (version > keys.lockVersion) {
     const isLocked = unlockKey.length > 0;
     await keys.relock(isLocked ? unlockKey : undefined, version);
-    log.info('lock of this manager changed', { isLocked, version });
+    log.info('manager lock changed', { isLocked, version });
   }
   if (!keys.isRotating) return;
   await options.resealFiles();
   await options.rekeyLog();
   await keys.dropOld();
-  log.info('data key of this manager changed');
+  log.info('manager data key rotated');
 }

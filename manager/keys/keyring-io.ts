@@ -12,7 +12,7 @@ const format = 1;
 const wrapPurpose = 'tessera data key';
 
 interface State {
-  /** Wraps the data keys. The cluster's unlock key while locked, else one of this node's own. */
+  /** Wraps the data keys. The cluster's unlock key while locked, otherwise a key local to this node. */
   readonly keyKey: Uint8Array;
   /** When locked, the key that wraps the data keys is not stored here. */
   readonly isLocked: boolean;
@@ -39,7 +39,7 @@ type Save = (bytes: Uint8Array) => Promise<void>;
  * durable before a new key is used, so that a crash never leaves data encrypted with a key that is not stored.
  *
  * All keys are in one file, so that turning autolock on or off is one atomic write: after a crash no two files disagree.
- * Without autolock the wrapping key is in that file too, which then protects the data as far as the file's mode does.
+ * Without autolock the wrapping key is in that file too, so only the file's permissions protect the data.
  */
 export class Keyring {
   readonly cipher: AesLogCipher;

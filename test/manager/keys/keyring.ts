@@ -42,7 +42,7 @@ test('an unlock key can be formatted and parsed', (t) => {
   }
 });
 
-test('a malformed unlock key is refused without repeating it', (t) => {
+test('a malformed unlock key is rejected without echoing it', (t) => {
   const good = formatUnlockKey(newUnlockKey(seededRandom(1)));
   const wrong = [
     '',
