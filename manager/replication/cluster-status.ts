@@ -58,7 +58,7 @@ export async function clusterStatus(
   return { ...status, clusterVersion: store.view(clusterVersionOf) };
 }
 
-/** One clause: the transport's own messages are long. */
+/** A short reason, since the transport's own messages are long. */
 function unreachableReason(error: unknown): string {
   const text = messageOf(error);
   if (/E(?:HOST|NET)UNREACH/.test(text))

@@ -15,7 +15,7 @@ export interface DiskWatchOptions {
 
 /**
  * Monitors the free space on the log's disk and warns when it is low: a full disk stops this
- * manager. Runs until the signal; never rejects.
+ * manager. Runs until the signal aborts; never rejects.
  */
 export async function watchDisk(options: DiskWatchOptions, signal: AbortSignal): Promise<void> {
   const { clock, log, metrics, diskUsage } = options;

@@ -23,7 +23,7 @@ export interface ForceNewClusterResult {
   readonly demoted: readonly string[];
 }
 
-/** Time of the last change of any object, by the clock of the leader that made it. */
+/** Time of the last change to any object, by the clock of the leader that made it. */
 function newestChangeMs(tx: ReadTransaction): Ms {
   let newest = 0;
   for (const table of ['cluster', 'node', 'service', 'task'] as const)
@@ -102,7 +102,7 @@ export class ForceNewCluster {
         'FAILED_PRECONDITION',
         'this cluster does not keep its state on its managers: repair the external store instead',
       );
-    // A new id: the other managers still know the old one and must not become the leader of this
+    // A new id: the other managers still know the old one and must not be able to lead this
     // manager.
     const record = { raftId: newRaftId(random), contacts: new Map(), forced: 'log' } as const;
     await saveMember(this.#options.disk('member'), record);

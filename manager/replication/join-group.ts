@@ -42,7 +42,7 @@ const final = new Set([
 
 /**
  * Asks the other managers, one after another, to add this one, until one succeeds or `signal` is
- * aborted. Resolves to the addresses of the members. Rejects at once with errors that a retry
+ * aborted. Resolves to the addresses of the members. Rejects immediately on errors that a retry
  * cannot resolve.
  */
 export async function joinGroup(

@@ -15,7 +15,7 @@ export interface ReporterOptions {
   readonly nodeId: string;
   /** host:port of this manager. */
   readonly address: string;
-  /** The version that this manager knows. */
+  /** The highest cluster version that this manager supports. */
   readonly storeVersion: number;
   readonly store: Store;
   readonly replicator: Replication;

@@ -9,8 +9,8 @@ export interface MemberRecord {
   /** The members at the time of joining. */
   readonly contacts: ReadonlyMap<MemberId, MemberAddress>;
   /**
-   * Set while this manager is being made the only one (docs/decisions/0006-sole-survivor.md): `log`, until its log says so;
-   * `nodes`, until the store says so. After a crash in between, the next start continues.
+   * The pending step of forcing a new cluster (docs/decisions/0006-sole-survivor.md): `log` until this manager is the
+   * log's only voter, then `nodes` until the other managers are demoted in the store. Resumed after a crash.
    */
   readonly forced?: 'log' | 'nodes' | undefined;
 }
@@ -19,8 +19,8 @@ const fileName = 'member.json';
 const temporaryName = 'member.json.new';
 
 /**
- * A new id, 48 random bits, never 0. It is stored before the manager asks to join, and lost with its log: the same id is
- * the same member however often it asks, and another id from the same node means that the old log is gone.
+ * A new id, 48 random bits, never 0. It is stored before the manager asks to join, and lost with its log: repeated
+ * joins with the same id are the same member, and a different id from the same node means that the old log is lost.
  */
 export function newRaftId(random: Random): MemberId {
   let id = 0;
@@ -34,8 +34,8 @@ export function newRaftId(random: Random): MemberId {
  */
 export async function loadMember(disk: Disk): Promise<MemberRecord | undefined> {
   if (!(await disk.list('')).includes(fileName)) return undefined;
-  // A process killed while it saved the file may have left its name in memory only. On a failing disk the log is opened next, and
-  // its error names the remedy.
+  // If the process was killed while saving, the rename may not be durable yet. Errors are ignored: the log is opened
+  // next, and on a failing disk its error says what to do.
   await disk.syncDirectory('').catch(() => undefined);
   const text = new TextDecoder().decode(await disk.read(fileName));
   try {

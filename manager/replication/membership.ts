@@ -197,7 +197,7 @@ export class Membership {
       if (outcome.kind === 'unknown') {
         throw new ClusterError(
           'OUTCOME_UNKNOWN',
-          `it is not known whether the managers were changed (${outcome.reason}): try again`,
+          `it is not known whether the membership change took effect (${outcome.reason}): try again`,
         );
       }
       if (outcome.reason === 'not-leader' || outcome.reason === 'stopped') {

@@ -122,7 +122,7 @@ export class RoleManager {
     if (member.raftId !== replicator.status().raftId) {
       await this.#markMember(member);
       await membership.remove(member.raftId, false);
-      // Even if it was promoted again meanwhile: the node must learn that its member was removed.
+      // Even if it was promoted again in the meantime: the node must learn that its member was removed.
       await store.update((tx) => {
         const node = tx.get('node', member.nodeId);
         if (node === undefined) return;
@@ -137,7 +137,7 @@ export class RoleManager {
   }
 
   /**
-   * Records the member on its node before removing it: if this leader fails meanwhile, the next one
+   * Records the member on its node before removing it: if this leader fails in between, the next one
    * can tell a node whose member was removed from one that has not joined yet.
    */
   async #markMember({ nodeId, raftId, address }: MemberStatus): Promise<void> {

@@ -11,7 +11,7 @@ import type { Replication } from './replication.ts';
 const intervalMs: Ms = 2_000;
 
 export interface VersionRaiserOptions {
-  /** The version that this manager knows. */
+  /** The highest cluster version that this manager supports. */
   readonly storeVersion: number;
   readonly store: Store;
   readonly replicator: Replication;
@@ -22,8 +22,8 @@ export interface VersionRaiserOptions {
 }
 
 /**
- * Raises the cluster version once all managers have reported that they know more; runs on the leader. Asks the
- * running programs, since descriptions in the store may be of replaced ones.
+ * Raises the cluster version once all managers report that they support a higher one; runs on the leader. Queries the
+ * running daemons, since node descriptions in the store may come from binaries that have since been replaced.
  */
 export class VersionRaiser {
   readonly #options: VersionRaiserOptions;
@@ -63,7 +63,7 @@ export class VersionRaiser {
   async #pass(signal: AbortSignal): Promise<void> {
     const { store, membership } = this.#options;
     const known = await this.#knownVersions(signal);
-    // A manager that joins meanwhile must know the new version.
+    // A manager that joins in the meantime must support the new version.
     await membership.exclusively(async () => {
       const versions = this.#memberIds().map((id) => known.get(id) ?? 0);
       const common = Math.min(...versions);

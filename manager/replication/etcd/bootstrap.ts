@@ -23,7 +23,7 @@ export async function bootstrapCluster(options: BootstrapOptions): Promise<void>
 
 /**
  * Creates the log from a backup: writes its snapshot, then makes it current together with the head.
- * ALREADY_EXISTS if etcd has state of this cluster.
+ * ALREADY_EXISTS if etcd already has state for this cluster.
  */
 export async function restoreCluster(options: BootstrapOptions, seed: SeedState): Promise<void> {
   const { keys, random } = options;

@@ -1,6 +1,6 @@
 /**
- * One etcd endpoint: the RPC layer of the npm client `etcd3` over our own channel. The client's upper layer repeats transactions
- * whose answer was lost, closes all calls of a member when one fails, and times leases by the wall clock.
+ * One etcd endpoint: the RPC layer of the npm client `etcd3` over our own channel. The client's upper layer retries
+ * transactions whose response was lost, closes all calls to a member when one fails, and times leases by the wall clock.
  */
 import { createRequire } from 'node:module';
 import { isIP } from 'node:net';
@@ -14,7 +14,7 @@ import { isStaleToken } from './etcd-errors.ts';
 /**
  * Loaded on first use: clusters without etcd do not need it, and it reads a file next to itself, so
  * it cannot be bundled. It comes with its own copy of grpc-js, since it does not accept credentials
- * of the bundled one.
+ * created by the bundled one.
  */
 const load = createRequire(import.meta.url);
 type Grpc = typeof import('@grpc/grpc-js');

@@ -48,7 +48,7 @@ export function isStaleToken(error: unknown): boolean {
   return staleTokens.some((part) => text.includes(part));
 }
 
-/** Converts any error of the etcd client to a one-line message. */
+/** Converts any etcd client error to a one-line message. */
 export function toEtcdError(error: unknown): EtcdError {
   const text = textOf(error);
   const [line = ''] = text.split('\n');

@@ -30,7 +30,7 @@ const pollMs: Ms = 50;
 
 export interface EtcdReplicatorOptions {
   readonly etcd: Etcd;
-  /** Prefix of all keys; those of a cluster are below `/<prefix>/<cluster id>/`. */
+  /** Prefix of all keys; a cluster's keys are under `/<prefix>/<cluster id>/`. */
   readonly prefix: string;
   readonly clusterId: string;
   readonly clock: Clock;
@@ -81,7 +81,7 @@ export class EtcdReplicator implements Replication {
   }
 
   /**
-   * UNAVAILABLE if etcd does not answer, FAILED_PRECONDITION if it has no state of this cluster.
+   * UNAVAILABLE if etcd does not answer, FAILED_PRECONDITION if it has no state for this cluster.
    */
   async start({ raftId, self, isFirst, seed }: ReplicationStart): Promise<void> {
     const state = this.#state;
@@ -115,7 +115,7 @@ export class EtcdReplicator implements Replication {
       election,
       writer: new LogWriter({ ...basics, follower, term }),
       snapshots: new SnapshotWriter({ ...basics, follower, term }),
-      // A broken invariant ends the process.
+      // A broken invariant crashes the process.
       running: Promise.all(loops),
     };
     this.#changed();
@@ -300,7 +300,7 @@ export class EtcdReplicator implements Replication {
   #running(): Parts {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#parts === undefined)
-      throw new ClusterError('NOT_LEADER', 'this manager is still starting: ask another one');
+      throw new ClusterError('NOT_LEADER', 'this manager is still starting: try another manager');
     this.#stopping.signal.throwIfAborted();
     return this.#parts;
   }

@@ -8,7 +8,7 @@ import type { LogFollower } from './log-follower.ts';
 import { encodeJson } from './values.ts';
 import type { MemberRecord } from './values.ts';
 
-const againMs: Ms = 200;
+const retryMs: Ms = 200;
 
 export interface LeaderElectionOptions {
   readonly etcd: Etcd;
@@ -39,13 +39,13 @@ export class LeaderElection {
     this.#wakeup.trigger();
   }
 
-  /** Does not campaign for this time. */
+  /** Suspends campaigning for `forMs`. */
   backOff(forMs: Ms): void {
     this.#notBefore = this.#options.clock.monotonic() + forMs;
     this.#options.clock.after(forMs + 1, () => this.#wakeup.trigger());
   }
 
-  /** Runs until the signal. */
+  /** Runs until the signal aborts. */
   async run(): Promise<void> {
     const { clock, log, signal } = this.#options;
     this.#wakeup.trigger();
@@ -58,7 +58,7 @@ export class LeaderElection {
         // The follower reports a `ClusterError`, such as damaged state.
         if (!(error instanceof EtcdError || error instanceof ClusterError)) throw error;
         log.warn('leader election failed', { reason: messageOf(error) });
-        clock.after(againMs, () => this.#wakeup.trigger());
+        clock.after(retryMs, () => this.#wakeup.trigger());
       }
     }
   }
@@ -72,8 +72,8 @@ export class LeaderElection {
     if (clock.monotonic() < this.#notBefore) return;
     const { leader } = view;
     const isFree = leader === undefined;
-    // Left by an earlier process of this manager, which is dead: this one holds the lock of its
-    // directory.
+    // Left by an earlier process of this manager, which must be dead, since this process holds
+    // the data directory's lock.
     const isStale = leader?.raftId === self.raftId && leader.lease !== leaseId;
     if (!isFree && !isStale) return;
     const { isDone } = await etcd.transact({

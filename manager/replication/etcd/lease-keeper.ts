@@ -51,7 +51,7 @@ export class LeaseKeeper {
     return this.#options.clock.monotonic() < this.#certainUntil ? this.#lease?.id : undefined;
   }
 
-  /** Runs until the signal. Never rejects. */
+  /** Runs until the signal aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, random, log } = this.#options;
     for (let failures = 0; !signal.aborted; ) {

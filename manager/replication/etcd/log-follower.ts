@@ -90,16 +90,16 @@ export class LogFollower {
    */
   async load(): Promise<number> {
     const { keys, onChange } = this.#options;
-    // Not those of `view`, which may already be later than `revision`.
+    // Use the head and snapshot from this read: `view` may already be ahead of `revision`.
     const { revision, head, snapshot } = await this.#readLive();
     if (head === undefined)
       throw new ClusterError(
         'FAILED_PRECONDITION',
-        'etcd has no state of this cluster: --store must name the etcd and prefix it was created with',
+        'etcd has no state for this cluster: --store must name the etcd and prefix it was created with',
       );
     if (snapshot !== undefined && snapshot.logFrom > this.#appliedVersion + 1)
       await this.#restore(snapshot, revision);
-    // The last entry applied is read again, to notice that it was replaced.
+    // The last entry applied is read again, to detect whether it was replaced.
     const range = keys.logRange(Math.max(1, this.#appliedVersion), head.version);
     for await (const item of this.#pages(range, revision)) this.#applyLogged(item);
     if (this.#appliedVersion < head.version) throw holeInLog(this.#appliedVersion + 1);
@@ -107,7 +107,7 @@ export class LogFollower {
     return revision;
   }
 
-  /** After `load`: applies changes after `revision` until the signal. Never rejects. */
+  /** After `load`: applies changes after `revision` until the signal aborts. Never rejects. */
   async run(revision: number, signal: AbortSignal): Promise<void> {
     const { clock, random, log } = this.#options;
     signal.addEventListener('abort', () => this.#endWatch(signal.reason), { once: true });
@@ -199,7 +199,7 @@ export class LogFollower {
 
   #applyLogged({ key, value }: KeyValue): void {
     const version = this.#options.keys.versionOf(key);
-    // The page may include entries that this manager's writer has applied meanwhile.
+    // The page may include entries that this manager's writer has applied in the meantime.
     if (version === undefined || version > this.#appliedVersion + 1)
       throw holeInLog(this.#appliedVersion + 1);
     const logged = decodeEntry(version, value);
@@ -238,7 +238,7 @@ export class LogFollower {
       try {
         page = await etcd.range({ start, end: range.end }, { revision, limit });
       } catch (error) {
-        // Over a slow network, a page of large items takes longer than a call may.
+        // Over a slow network, a page of large items can exceed the call's deadline.
         const isUnclear = error instanceof EtcdError && error.refusal === undefined;
         if (!isUnclear || limit === 1) throw error;
         limit = Math.ceil(limit / 4);
@@ -308,7 +308,7 @@ export class LogFollower {
         await this.refresh();
         const isStuck = this.#appliedVersion === appliedBefore;
         const isBehind = (this.view.head?.version ?? 0) > this.#appliedVersion;
-        // A new entry is not late yet: allow it some time.
+        // The entry may have just been written: give the watch time to deliver it.
         if (this.#isWatching && isStuck && isBehind) {
           await sleep(clock, lagMaxMs, signal);
           if (this.#appliedVersion === appliedBefore) this.#abandonWatch();

@@ -134,8 +134,8 @@ export class LogWriter {
   }
 
   /**
-   * Repeats the same transaction until etcd has answered. Unknown if an attempt was not answered and,
-   * for a while, etcd refuses the others, or does not answer and this manager has lost leadership.
+   * Retries the same transaction until etcd responds. After an unanswered attempt, gives up with an
+   * unknown outcome `outcomeWaitMs` after etcd rejects a retry or this manager loses leadership.
    */
   async #send(proposal: Proposal): Promise<ReplicateOutcome> {
     const { etcd, clock, random, log, signal } = this.#options;
@@ -178,7 +178,7 @@ export class LogWriter {
         return { kind: 'committed', version };
       case 'not-leader':
         log.debug('entry rejected', { version });
-        return notLeader('another manager has written meanwhile');
+        return notLeader('another manager has written in the meantime');
       default:
         return { kind: 'unknown', reason: 'the entry has been compacted' };
     }

@@ -3,7 +3,7 @@ import type { Keys } from './keys.ts';
 import { decodeHead } from './values.ts';
 
 /**
- * Reads the version of the log's end, linearizably. Callers that arrive during a read share the
+ * Reads the log's last version, linearizably. Callers that arrive during a read share the
  * next one, which starts after their request.
  */
 export class ReadIndex {

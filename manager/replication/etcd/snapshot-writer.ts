@@ -69,9 +69,9 @@ export class SnapshotWriter {
     const { appliedVersion, view } = follower;
     const since = appliedVersion - (view.snapshot?.version ?? 0);
     const isDue = since >= snapshotEntries && appliedVersion >= this.#notBefore;
-    const present = term();
-    if (!isDue || present === undefined || this.#running !== undefined) return;
-    this.#running = this.#write(present, appliedVersion)
+    const current = term();
+    if (!isDue || current === undefined || this.#running !== undefined) return;
+    this.#running = this.#write(current, appliedVersion)
       .catch((error: unknown) => {
         this.#notBefore = follower.appliedVersion + Math.ceil(snapshotEntries / 10);
         const fields = { reason: messageOf(error) };
@@ -113,11 +113,11 @@ export class SnapshotWriter {
     log.info('snapshot taken', { version, bytes: info.bytes, parts: info.parts });
   }
 
-  /** Or those that fail again and again would fill etcd. */
+  /** Deletes the parts of unfinished snapshots; otherwise repeated failures would fill etcd. */
   async #deleteUnfinished(term: number): Promise<void> {
     const { keys, follower } = this.#options;
     const { name = '', modRevision = 0 } = follower.view.snapshot ?? {};
-    // The snapshot may have been replaced meanwhile.
+    // The snapshot may have been replaced in the meantime.
     const isCurrent = { key: keys.snapshot, target: 'modified', revision: modRevision } as const;
     for (const range of keys.otherSnapshots(name))
       await this.#fenced(term, [{ kind: 'delete-range', range }], isCurrent);

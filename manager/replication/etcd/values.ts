@@ -27,7 +27,7 @@ export interface Head {
 export interface SnapshotInfo {
   /** Version of the last entry included. */
   readonly version: number;
-  /** Part of the keys of its parts. */
+  /** Used in the keys of the snapshot's parts. */
   readonly name: string;
   readonly parts: number;
   readonly bytes: number;

@@ -14,18 +14,18 @@ import { toWire } from './raft-wire.ts';
 const queueMessagesMax = 1_024;
 const queueBytesMax = 32 << 20;
 /** Target size of a frame; a larger message is sent alone. */
-const frameBytesWanted = 1 << 20;
-/** Delay before reconnecting (up to twice that); messages are dropped meanwhile. */
+const frameBytesTarget = 1 << 20;
+/** Delay before reconnecting (up to twice that); messages are dropped in the meantime. */
 const retryMs: Ms = 100;
 /** Connections that break sooner than this are not logged. */
 const quietMs: Ms = 5_000;
-/** A peer that sends nothing for this long while messages are sent to it is considered gone. */
+/** A peer that sends nothing for this long while messages are sent to it is considered unreachable. */
 const silenceMs: Ms = 3_000;
 
 export interface RaftLinkOptions {
   /**
-   * Opens a connection to host:port with this node's present certificate. The receiver sends a byte
-   * now and then while it is reading: see `receiveRaftLink`.
+   * Opens a connection to host:port with this node's current certificate. The receiver sends
+   * keepalive bytes while it is reading: see `receiveRaftLink`.
    */
   readonly socketFor: (address: string) => Socket;
   readonly clock: Clock;
@@ -42,7 +42,7 @@ export class RaftLink {
   #queueBytes = 0;
   #socket: Socket | undefined;
   #isFlushDue = false;
-  #isClogged = false;
+  #isBackpressured = false;
   #pause: Timer | undefined;
   #isClosed = false;
   #openedAt: Ms = Number.NEGATIVE_INFINITY;
@@ -69,7 +69,7 @@ export class RaftLink {
     }
     this.#queue.push({ wire: toWire(message), bytes });
     this.#queueBytes += bytes;
-    if (this.#isFlushDue || this.#isClogged) return;
+    if (this.#isFlushDue || this.#isBackpressured) return;
     this.#isFlushDue = true;
     // Messages of the same turn share a frame.
     queueMicrotask(() => this.#flush());
@@ -86,15 +86,15 @@ export class RaftLink {
 
   #flush(): void {
     this.#isFlushDue = false;
-    if (this.#isClosed || this.#isClogged || this.#queue.length === 0) return;
+    if (this.#isClosed || this.#isBackpressured || this.#queue.length === 0) return;
     const socket = (this.#socket ??= this.#open());
     this.#unansweredSince ??= this.#options.clock.monotonic();
     while (this.#queue.length > 0) {
       if (socket.write(encodeFrame(this.#nextFrame()))) continue;
-      this.#isClogged = true;
+      this.#isBackpressured = true;
       socket.once('drain', () => {
         if (this.#socket !== socket) return;
-        this.#isClogged = false;
+        this.#isBackpressured = false;
         this.#flush();
       });
       return;
@@ -106,7 +106,7 @@ export class RaftLink {
     let count = 0;
     for (const waiting of this.#queue) {
       bytes += waiting.bytes;
-      if (count > 0 && bytes > frameBytesWanted) break;
+      if (count > 0 && bytes > frameBytesTarget) break;
       this.#queueBytes -= waiting.bytes;
       count++;
     }
@@ -142,7 +142,7 @@ export class RaftLink {
     socket.destroy();
     this.#socket = undefined;
     this.#unansweredSince = undefined;
-    this.#isClogged = false;
+    this.#isBackpressured = false;
     // Queued messages would be outdated by the time of the next connection.
     dropped.inc({ reason: 'not-connected' }, this.#queue.length);
     this.#queue = [];

@@ -120,7 +120,7 @@ export class RaftReplicator implements Replication {
   }
 
   async stop(): Promise<void> {
-    // What is not open yet cannot be closed.
+    // Wait for a pending open, so that the node it creates is stopped too.
     await this.#opening?.catch(() => undefined);
     await this.#node?.stop();
   }
@@ -143,7 +143,7 @@ export class RaftReplicator implements Replication {
 
   async readBarrier(signal?: AbortSignal): Promise<void> {
     if (this.#node === undefined) {
-      throw new ClusterError('NOT_LEADER', 'this manager is still starting: ask another one');
+      throw new ClusterError('NOT_LEADER', 'this manager is still starting: try another manager');
     }
     try {
       await this.#node.readIndex(signal);
@@ -192,7 +192,7 @@ export class RaftReplicator implements Replication {
     this.#contacts = new Map([...this.#contacts, ...contacts]);
   }
 
-  /** Called after each change of role, leader, term or members; look at `status` then. */
+  /** Called after each change of role, leader, term or members; read `status` then. */
   onChange(listener: () => void): Subscription {
     const own = (): void => listener();
     this.#listeners = [...this.#listeners, own];

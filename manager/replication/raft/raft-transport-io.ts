@@ -12,7 +12,7 @@ import type { MemberAddress } from './raft-wire.ts';
 const snapshotDeadlineMs: Ms = 10 * 60_000;
 
 export interface RaftTransportOptions {
-  /** Returns a client for host:port with this node's present certificate. */
+  /** Returns a client for host:port with this node's current certificate. */
   readonly channelFor: (address: string) => grpc.Client;
   /** Opens a connection to host:port for a `RaftLink`. */
   readonly socketFor: (address: string) => Socket;

@@ -10,7 +10,7 @@ const entryKinds = {
 } as const satisfies Record<EntryKind, RaftEntryKind>;
 
 function malformed(what: string): ClusterError {
-  return new ClusterError('INVALID_ARGUMENT', `not a message of this cluster's Raft: ${what}`);
+  return new ClusterError('INVALID_ARGUMENT', `invalid Raft message: ${what}`);
 }
 
 function toWireEntry(entry: Entry): RaftEntry {

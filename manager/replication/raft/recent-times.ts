@@ -2,7 +2,7 @@ import type { Ms } from '#lib';
 
 const countMax = 128;
 
-/** The last 128 durations, for a median that reflects the disk's present latency. */
+/** The last 128 durations, for a median that reflects the disk's current latency. */
 export class RecentTimes {
   readonly #times: Ms[] = [];
   #next = 0;

@@ -63,7 +63,7 @@ export function transportHandlers(options: TransportHandlersOptions): RaftReceiv
       const first = await iterator.next();
       const part = first.done === true ? undefined : first.value.part;
       if (part?.kind !== 'header') {
-        throw new ClusterError('INVALID_ARGUMENT', 'a snapshot begins with its header');
+        throw new ClusterError('INVALID_ARGUMENT', 'the first message must be the snapshot header');
       }
       const { message, meta } = fromSnapshotHeader(part.header);
       assertOwn(message.from, nodeId);
@@ -79,7 +79,7 @@ async function* chunksOf(parts: AsyncIterator<SnapshotChunk>): AsyncGenerator<Ui
     if (next.done === true) return;
     const { part } = next.value;
     if (part?.kind !== 'chunk') {
-      throw new ClusterError('INVALID_ARGUMENT', 'after its header a snapshot has only chunks');
+      throw new ClusterError('INVALID_ARGUMENT', 'only chunks may follow the snapshot header');
     }
     yield part.chunk;
   }

@@ -75,7 +75,7 @@ test('a manager that is older than the cluster version cannot join', async (t) =
   await world.start('a', { first: true });
   await t.throwsAsync(join(world, 'b', 0), {
     message:
-      'tesserad at b:7377 is too old for a manager of this cluster: it knows cluster version 0, ' +
+      'tesserad at b:7377 is too old to be a manager of this cluster: it supports cluster version 0, ' +
       `and the cluster has version ${ownVersion}: update tesserad there, then try again`,
   });
   const leader = await world.leader();

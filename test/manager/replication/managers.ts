@@ -388,7 +388,7 @@ test('a manager that rejoins is not mistaken for a removed one', async (t) => {
   }
 });
 
-test('a manager that is stopped while it starts does not go on', async (t) => {
+test('a manager that is stopped during startup does not continue starting', async (t) => {
   for (let turns = 0; turns < 60; turns += 3) {
     const world = new ManagerWorld();
     const { manager, started } = world.boot('a', { first: true });

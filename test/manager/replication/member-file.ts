@@ -30,7 +30,7 @@ test('an id that was read after a restart is not lost in a power cut', async (t)
   t.is((await loadMember(disk))?.raftId, 2);
 });
 
-test('the id can be read from a read-only disk, whose error the log reports', async (t) => {
+test('the id can be read from a read-only disk, leaving the log to report the disk error', async (t) => {
   let isReadOnly = false;
   const disk = memoryDisk({
     before: (operation) =>

@@ -101,7 +101,7 @@ test('managers do not need the history that etcd has compacted', async (t) => {
   t.is(leader.state.applied.length, 61);
 });
 
-test('the largest entry fits into etcd, and one over its limit is refused as a whole', async (t) => {
+test('the largest entry fits into etcd, and one over its limit is rejected entirely', async (t) => {
   const etcd = await alone(t);
   const manager = await startManager(t, etcd, 1);
   await leaderOf([manager]);
@@ -235,7 +235,7 @@ test('an etcd that lacks the cluster or does not respond is reported', async (t)
   const etcd = await alone(t);
   await t.throwsAsync(startManager(t, etcd, 2), {
     code: 'FAILED_PRECONDITION',
-    message: /etcd has no state of this cluster/,
+    message: /etcd has no state for this cluster/,
   });
   await etcd.kill(0);
   await t.throwsAsync(startManager(t, etcd, 2), {

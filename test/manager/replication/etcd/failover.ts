@@ -14,7 +14,7 @@ const keys = keysOf('tessera', clusterId);
 const propose = (manager: EtcdManager, text: string): Promise<ReplicateOutcome> =>
   manager.replicator.propose(bytes(text));
 
-/** Writes through the current leader until committed; each attempt has a different text. */
+/** Writes through the current leader until committed; each attempt writes a different string. */
 async function write(managers: readonly EtcdManager[], text: string): Promise<string> {
   let attempt = 0;
   return poll(`a write of ${text}`, async () => {
@@ -44,7 +44,7 @@ async function agree(
   );
 }
 
-test.serial('a leader that stops is replaced at once', async (t) => {
+test.serial('a leader that stops is replaced immediately', async (t) => {
   const etcd = await EtcdCluster.start(t, { size: 3 });
   await etcd.ready();
   const managers = await startManagers(t, etcd, 3);
@@ -168,7 +168,7 @@ test.serial(
 );
 
 test.serial(
-  'a restarted manager has all entries, and becomes leader at once with its own stale lease',
+  'a restarted manager has all entries, and becomes leader immediately despite its own stale lease',
   async (t) => {
     const etcd = await EtcdCluster.start(t, { size: 1 });
     await etcd.ready();

@@ -106,7 +106,7 @@ const rangeOf =
     return Promise.resolve({ revision: options.revision ?? revision, items, hasMore: false });
   };
 
-test('an etcd restored to an earlier state is detected, also if its revision has increased', async (t) => {
+test('an etcd restored to an earlier state is detected, even if its revision has increased', async (t) => {
   const [one, other] = [proposalOf(1), proposalOf(2)];
   const etcd: History = { revision: 100, proposals: [one, one, one] };
   const [follower, state] = followerWith(rangeOf(etcd));
@@ -133,7 +133,7 @@ test('an etcd restored to an earlier state is detected, also if its revision has
   t.is(follower.appliedVersion, 4);
 });
 
-test('a load applies what it has read itself, although a later read is answered first', async (t) => {
+test('a load applies the result of its own read, even if a later read returns first', async (t) => {
   const ids = [1, 2, 3].map(proposalOf);
   const early = rangeOf({ revision: 102, proposals: ids.slice(0, 2) });
   const late = rangeOf({ revision: 103, proposals: ids });

@@ -78,7 +78,7 @@ test('an entry rejected under a new leader stays rejected, and one written befor
   }
 });
 
-test('when etcd is full after an attempt without an answer, the entry ends as unknown, with the reason', async (t) => {
+test('when etcd is full after an unanswered attempt, the outcome is reported as unknown, with the reason', async (t) => {
   const cluster = await alone(t);
   let fate: TransactionFate = 'done';
   let isFull = false;
