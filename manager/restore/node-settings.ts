@@ -38,7 +38,7 @@ export function settingsCommand({ spec, description, id }: Node): string | undef
   return `tsctl node update ${flags.join(' ')} ${description?.hostname || id}`;
 }
 
-/** For a shell. */
+/** Quotes a string for the shell. */
 function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

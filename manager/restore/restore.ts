@@ -89,23 +89,23 @@ function mayRun(task: Task, workers: ReadonlySet<string>): boolean {
   return isLive && workers.has(task.nodeId);
 }
 
-/** The last task with addresses of each slot that gets them again. */
+/** For each slot that keeps its addresses, the last task that held them. */
 function holdersOf(backup: State): ReadonlySet<Task> {
   const holders = new Map<string, Task>();
   for (const task of backup.list('task')) {
     const { serviceId, slot, networks } = task;
     if (networks.length === 0 || !keepsAddresses(backup.get('service', serviceId), slot)) continue;
     const key = `${serviceId}/${slot}`;
-    const present = holders.get(key);
-    if (present === undefined || isLaterHolder(task, present)) holders.set(key, task);
+    const current = holders.get(key);
+    if (current === undefined || isLaterHolder(task, current)) holders.set(key, task);
   }
   return new Set(holders.values());
 }
 
-/** The record of a removed task: it is deleted when the next one of its slot has its addresses. */
+/** The record kept of a removed task; it is deleted once the slot's next task has taken over its addresses. */
 function endedTask(task: Task, nowMs: number): Task {
   const state = isStopped(task) ? stateOf(task) : TaskState.SHUTDOWN;
-  const message = 'removed by the restore of the cluster';
+  const message = 'removed by the cluster restore';
   const status = statusWith(task, { state, changedAtMs: nowMs, message });
   return { ...task, nodeId: '', desiredState: TaskState.REMOVE, status };
 }
@@ -115,7 +115,7 @@ export interface RestoredManager {
   readonly clusterId: string;
   /** Its only manager. */
   readonly node: Node;
-  /** Replace those of the backup, which may have been rotated since. */
+  /** These replace the backup's tokens, which may have been rotated since. */
   readonly joinTokens: JoinTokens;
   readonly nowMs: number;
 }
@@ -124,8 +124,8 @@ export interface RestoredManager {
  * The initial state of a restored cluster: the backup, with `self.node` as the only manager. The managers
  * in the backup are removed and their certificates blocked: each has a log of the old group, and two of
  * them could continue as a second cluster. Workers stay, with tasks that may still be running there;
- * finished tasks and those of the old managers are removed and replaced by the orchestrators, except for a
- * record of the addresses that slots get again.
+ * finished tasks and the old managers' tasks are removed and replaced by the orchestrators, except for a
+ * record of the addresses that slots keep.
  */
 export function restoredState(
   backup: State,

@@ -113,7 +113,7 @@ test('restored workers and removed managers are listed by name', async (t) => {
   );
 });
 
-test('the new manager gets the labels and taints of its host, and a command restores those of others', async (t) => {
+test('the new manager gets the labels and taints of its host, and commands restore those of other managers', async (t) => {
   const manager = (hostname: string, labels: Record<string, string>): AnyObject =>
     aNode(`old-${hostname}`, {
       role: NodeRole.MANAGER,
@@ -146,7 +146,7 @@ test('the new manager gets the labels and taints of its host, and a command rest
   ]);
 });
 
-test('slots of ordered services whose tasks are lost get their addresses again', async (t) => {
+test('slots of ordered services whose tasks are lost keep their addresses', async (t) => {
   const config = SubnetConfig.create({ subnet: '10.7.0.0/24', gateway: '10.7.0.1' });
   const allocation = NetworkAllocation.create({ vni: 4097, subnets: [config] });
   const service = aServiceOf('db', {
