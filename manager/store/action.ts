@@ -84,7 +84,7 @@ export interface DecodedEntry extends EntryTail {
 
 function fromWire(wire: StoreAction): LoggedAction {
   const target = wire.target;
-  // Only after a downgrade: new tables are written when all managers know them.
+  // Only after a downgrade: new tables are written when all managers support them.
   if (target === undefined)
     throw newerFormat(
       'the log of the cluster',

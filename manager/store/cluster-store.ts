@@ -41,8 +41,8 @@ export interface ClusterStoreOptions {
   /** Throws to reject a change within a transaction; not called when entries are applied. */
   readonly check?: ChangeCheck;
   /**
-   * The highest cluster version that this manager knows (stored-versions.ts). Changes that need a
-   * higher one than the cluster has are refused. Omitted: versions are not checked.
+   * The highest cluster version that this manager supports (stored-versions.ts). Changes that need a
+   * higher one than the cluster has are rejected. Omitted: versions are not checked.
    */
   readonly storeVersion?: number;
   /** Called for every object before it is stored; tests deep-freeze objects there. */

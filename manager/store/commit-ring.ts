@@ -100,7 +100,7 @@ export class CommitRing {
     });
   }
 
-  /** The version before the first kept commit from `sinceMs` on. */
+  /** The version just before the first kept commit at or after `sinceMs`. */
   before(sinceMs: number): number {
     let version = this.#oldestVersion;
     for (let at = this.#head; at < this.#kept.length; at++) {

@@ -25,12 +25,12 @@ export function filesOfTask(task: Task): readonly string[] {
     : filesOfSpec(task.spec);
 }
 
-/** Those of its spec, and until its update is completed those of the previous one, for a rollback. */
+/** The files in the service's spec; until its update completes, also those in the previous spec, for a rollback. */
 export function filesOfService(service: Service): readonly string[] {
-  const present = filesOfSpec(service.spec?.task);
+  const current = filesOfSpec(service.spec?.task);
   const previous = filesOfSpec(service.previousSpec?.task);
-  if (previous.length === 0 || !mayRollBack(service)) return present;
-  return [...new Set([...present, ...previous])];
+  if (previous.length === 0 || !mayRollBack(service)) return current;
+  return [...new Set([...current, ...previous])];
 }
 
 function mayRollBack({ updateStatus, specVersion, spec, jobStatus }: Service): boolean {
@@ -39,6 +39,6 @@ function mayRollBack({ updateStatus, specVersion, spec, jobStatus }: Service): b
   const state = isStarted ? updateStatus.state : UpdateState.NONE;
   if (state !== UpdateState.NONE)
     return state === UpdateState.UPDATING || state === UpdateState.PAUSED;
-  // Without tasks it has nothing to update.
+  // A service with no replicas has nothing to update.
   return spec?.mode?.kind !== 'replicated' || spec.mode.replicated.replicas > 0;
 }

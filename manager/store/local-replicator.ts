@@ -9,11 +9,11 @@ export interface LocalReplicatorOptions {
   readonly keepEntries?: number;
   /** Required with a delay. */
   readonly clock?: Clock;
-  /** Of the state that it begins with; default 0. */
+  /** Version of the initial state; default 0. */
   readonly version?: number;
 }
 
-/** A replicator for a single process without persistence: for trials of changes, tests and tools. */
+/** A replicator for a single process without persistence: for dry runs, tests and tools. */
 export class LocalReplicator implements Replicator {
   readonly #options: LocalReplicatorOptions;
   readonly #log: { readonly version: number; readonly entry: Uint8Array }[] = [];

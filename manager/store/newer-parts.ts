@@ -20,7 +20,7 @@ export const partName = ({ typeName }: { readonly typeName: string }, field: str
 function checkedOf(codec: Codec): readonly Checked[] {
   const known = checkedFields.get(codec.typeName);
   if (known !== undefined) return known;
-  // A type that contains itself has nothing more to check there.
+  // Ends the recursion for types that contain themselves.
   checkedFields.set(codec.typeName, []);
   const checked = codec.fields.flatMap((field) => {
     const key = partName(codec, field.name);

@@ -3,8 +3,8 @@ import { definitionOf } from './tables.ts';
 import type { AnyObject, TableName } from './tables.ts';
 
 /**
- * Changed fields of an object, with their field numbers. A task is written several times before it runs, and most of its bytes
- * are the spec, which never changes.
+ * Changed fields of an object, with their field numbers. A task is written several times before it runs, and most of
+ * its bytes are the spec, which never changes.
  */
 export interface Patch {
   /** Contains the id and the changed fields; others have default values. */
@@ -25,8 +25,8 @@ const known = new Map<TableName, readonly Property[]>();
 
 /** Properties that can change: not the id, nor `meta`, which each member sets itself. */
 function propertiesOf(table: TableName): readonly Property[] {
-  const present = known.get(table);
-  if (present !== undefined) return present;
+  const current = known.get(table);
+  if (current !== undefined) return current;
   const byName = new Map<string, Property>();
   for (const field of definitionOf(table).codec.fields) {
     const name = field.oneof ?? field.name;

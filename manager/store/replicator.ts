@@ -7,7 +7,7 @@ export type ReplicateOutcome =
   | { readonly kind: 'committed'; readonly version: number }
   /** Not written, and never will be. */
   | { readonly kind: 'rejected'; readonly reason: string; readonly isLeadershipLost: boolean }
-  /** May or may not be written: leadership was lost meanwhile. */
+  /** May or may not be written: leadership was lost while it was in flight. */
   | { readonly kind: 'unknown'; readonly reason: string };
 
 export interface Replicator {

@@ -66,7 +66,7 @@ function lengthPrefix(length: number): Uint8Array {
   return prefix;
 }
 
-/** Encodes `state`, which must not change meanwhile: pass a clone. */
+/** Encodes `state`, which must not change during encoding: pass a clone. */
 export async function* encodeSnapshot(state: State, pacer?: Pacer): AsyncGenerator<Uint8Array> {
   const chunker = new Chunker();
   for (const record of recordsOf(state)) {
@@ -153,7 +153,7 @@ function* compared(table: TableName, old: State, next: State): Generator<StoreEv
 
 /**
  * The events that turn `old` into `next`: removals first in each table. Neither may change
- * meanwhile.
+ * during the call.
  */
 export async function difference(old: State, next: State, pacer: Pacer): Promise<StoreEvent[]> {
   const events: StoreEvent[] = [];

@@ -175,7 +175,7 @@ function moveName(
   const oldName = old === undefined ? undefined : uniqueNameOf(table, old);
   const nextName = next === undefined ? undefined : uniqueNameOf(table, next);
   if (oldName === nextName) return;
-  // Two objects may swap names within one entry: a name is freed only by its present owner.
+  // Two objects may swap names within one entry: a name is freed only by its current owner.
   if (oldName !== undefined && names.get(oldName) === id) names.delete(oldName);
   if (nextName !== undefined) names.set(nextName, id);
 }

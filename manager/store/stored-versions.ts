@@ -1,13 +1,13 @@
 /**
- * The versions of stored data. The cluster version is the highest one that all managers know; what needs a
- * higher one is not written yet, since older managers would lose it, or stop. Names are `Type.field`, and
+ * The versions of stored data. The cluster version is the highest one that all managers support. Data that needs a
+ * higher one is not written yet, since older managers would drop it or stop. Names are `Type.field`, and
  * `Type.field=VALUE` for values of enums. A new table is `StoreAction.NAME`.
  */
 
-/** The version that this program knows. Add 1 with the first addition after a release. */
+/** The highest version that this build supports. Increment it with the first addition after a release. */
 export const storeVersion = 2;
 
-/** Set by users: refused below this cluster version. */
+/** Set by users: rejected below this cluster version. */
 export const neededVersions: Readonly<Record<string, number>> = {
   'StoreAction.config': 1,
   'StoreAction.revision': 1,
@@ -53,7 +53,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'VolumeBackupPolicy.url': 2,
 };
 
-/** Set by the cluster itself, in fields of stored objects: left out below this cluster version. */
+/** Set by the cluster itself, in fields of stored objects: omitted below this cluster version. */
 export const awaitedVersions: Readonly<Record<string, number>> = {
   'Service.imageDigests': 1,
   'Service.previousImageDigests': 1,
@@ -83,5 +83,5 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'StackRevision.keepsLeft',
 ]);
 
-/** Copies of what was checked when the user set it. */
+/** Not checked: copies of specs that were checked when the user set them. */
 export const copiedParts: ReadonlySet<string> = new Set(['Service.previousSpec', 'Task.spec']);

@@ -43,7 +43,7 @@ function table<T extends Stored, Index extends string = never>(
   return { indexes: {} as Readonly<Record<Index, KeysOf<T>>>, ...how, codec };
 }
 
-/** A replaced revision has given its name to the next one. */
+/** A replaced revision has no name in the index: the name belongs to its successor. */
 function nameOfFile({ spec, isReplaced }: Secret | Config): string {
   return isReplaced ? '' : (spec?.name ?? '');
 }

@@ -42,7 +42,7 @@ export class Transaction implements WriteTransaction {
   readonly #changes: Change[] = [];
   /**
    * The same by table and id, once there are many. Two levels instead of a joined key: V8 interns
-   * every string used for a map lookup in a process-wide table, which grows in one piece, 60 ms
+   * every string used for a map lookup in a process-wide table, which is resized in one step: 60 ms
    * with 100,000 tasks.
    */
   #byTable: Map<TableName, Map<string, Change>> | undefined;

@@ -5,7 +5,7 @@ export type { AnyObject, IndexName, TableName, TableTypes };
 
 /** A consistent, synchronous view of the state. Valid only within the callback that receives it. */
 export interface ReadTransaction {
-  /** The version (log index) this view is of. */
+  /** The version (log index) of this view. */
   readonly version: number;
   get<T extends TableName>(table: T, id: string): TableTypes[T] | undefined;
   /** In ascending order of id, starting after `afterId`. */
@@ -98,7 +98,7 @@ export type WatchInterest =
 export interface WatchOptions {
   /** Resumes after this version; see `Watch.missed`. */
   readonly fromVersion?: number;
-  /** As `fromVersion`, with the first kept commit from this time on. */
+  /** Like `fromVersion`, but starts with the first kept commit at or after this time. */
   readonly sinceMs?: number;
   /** Default: all events. Commits then contain only matching events. */
   readonly only?: WatchInterest;
@@ -114,7 +114,7 @@ export interface Watch extends Subscription {
    * through the callback: none is missed or delivered twice.
    */
   readonly missed: readonly Commit[];
-  /** All commits since this time are kept; Infinity = none is. */
+  /** All commits since this time are kept; Infinity = none are kept. */
   readonly keptSinceMs: number;
 }
 
@@ -140,17 +140,17 @@ export interface Store {
    * Calls `onCommit` synchronously after every applied entry, in order, without gaps, never within
    * `watch` itself. It must be fast and must not throw. A restored snapshot arrives as one commit
    * with the difference. With `fromVersion`, throws VERSION_COMPACTED if later commits are no
-   * longer kept, and VERSION_UNKNOWN if the version is newer than the local state; start over from
-   * the present state then: `readSnapshot` and `watch` in the same turn leave no gap.
+   * longer kept, and VERSION_UNKNOWN if the version is newer than the local state; in both cases
+   * start over from the current state: `readSnapshot` and `watch` in the same turn leave no gap.
    */
   watch(onCommit: (commit: Commit) => void, options?: WatchOptions): Watch;
   /**
-   * An immutable snapshot of the present state: O(1), may be read over many turns of the event
-   * loop. Memory is shared with the store, apart from what changes meanwhile.
+   * An immutable snapshot of the current state: O(1), may be read over many turns of the event
+   * loop. Memory is shared with the store, except for later changes.
    */
   readSnapshot(): ReadTransaction;
   /**
-   * A store of its own that begins with the present state, in O(1): to try changes that are never
+   * An independent store that starts from the current state, in O(1): for dry runs, which are never
    * replicated.
    */
   fork(): Store;

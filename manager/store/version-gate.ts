@@ -8,31 +8,31 @@ import type { AnyObject, ReadTransaction, TableName } from './types.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The cluster version: what all managers know. */
+/** The cluster version: the highest version that all managers support. */
 export function clusterVersionOf(tx: ReadTransaction): number {
   for (const cluster of tx.list('cluster')) return cluster.storeVersion;
   return 0;
 }
 
-/** FAILED_PRECONDITION if a manager that knows `version` would not understand what is stored. */
+/** FAILED_PRECONDITION if a manager that supports only `version` would not understand the stored data. */
 export function requireManagerVersion(tx: ReadTransaction, version: number, who: string): void {
   const needed = clusterVersionOf(tx);
   if (version >= needed) return;
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `${who} is too old for a manager of this cluster: it knows cluster version ${version}, and the cluster has ` +
+    `${who} is too old to be a manager of this cluster: it supports cluster version ${version}, and the cluster has ` +
       `version ${needed}: update tesserad there, then try again`,
     { details: { clusterVersion: String(needed) } },
   );
 }
 
-/** Whether all managers know `part` (stored-versions.ts). The cluster's own writes of it wait until then. */
+/** Whether all managers support `part` (stored-versions.ts). Until they do, the cluster itself does not write it. */
 export function isKnownToAll(tx: ReadTransaction, part: string): boolean {
   const needed = neededVersions[part] ?? awaitedVersions[part] ?? 0;
   return needed === 0 || clusterVersionOf(tx) >= needed;
 }
 
-/** Keeps transactions from writing what some managers do not know. */
+/** Keeps transactions from writing data that some managers do not support. */
 export class VersionGate {
   readonly #state: ReadTransaction;
   readonly #version: number;
@@ -50,8 +50,8 @@ export class VersionGate {
     return new VersionGate(state, version);
   }
 
-  /** What to write for `next`: without fields that wait. FAILED_PRECONDITION if it needs a higher version. */
-  admit(table: TableName, present: AnyObject | undefined, next: AnyObject): AnyObject {
+  /** `next` with its `awaitedVersions` fields left unchanged. FAILED_PRECONDITION if it needs a higher version. */
+  admit(table: TableName, current: AnyObject | undefined, next: AnyObject): AnyObject {
     const { codec } = definitionOf(table);
     const tablePart = partName(StoreAction, table);
     const isNewTable = (neededVersions[tablePart] ?? 0) > this.#version;
@@ -60,7 +60,7 @@ export class VersionGate {
       : newerPart(
           codec as MessageCodec<never>,
           next as unknown as Fields,
-          present as unknown as Fields,
+          current as unknown as Fields,
           this.#version,
         );
     if (part !== undefined) throw this.#refusal(part);
@@ -69,7 +69,7 @@ export class VersionGate {
     );
     if (waiting.length === 0) return next;
     const defaults = codec.create() as unknown as Fields;
-    const old = present as unknown as Fields | undefined;
+    const old = current as unknown as Fields | undefined;
     const kept = waiting.map(({ name }) => [name, (old ?? defaults)[name]]);
     return { ...next, ...Object.fromEntries(kept) } as AnyObject;
   }

@@ -62,7 +62,7 @@ export class Watchers {
     return this.#count;
   }
 
-  /** `version`: the present version. */
+  /** `version`: the current version. */
   add(
     onCommit: (commit: Commit) => void,
     version: number,
@@ -130,7 +130,7 @@ export class Watchers {
     for (const [group, some] of wanted) this.#notifyAll(group, { ...commit, events: some });
   }
 
-  /** Iteration includes watchers added meanwhile: their state already contains the commit. */
+  /** Iteration includes watchers added during it: their state already contains the commit. */
   #notifyAll(watchers: Iterable<Watcher>, commit: Commit): void {
     const { monotonic, failed, took } = this.#options;
     let startedAt = monotonic();

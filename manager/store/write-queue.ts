@@ -82,14 +82,14 @@ export interface WriteQueueOptions {
   readonly clock: Clock;
   readonly metrics: StoreMetrics;
   readonly check: ChangeCheck | undefined;
-  /** Refuse what some managers do not know. */
+  /** Whether to reject changes that some managers do not support. */
   readonly isGated: boolean;
   /** The applied state; the queue works on copies of it. */
   readonly applied: () => State;
 }
 
 /**
- * Group commit. One entry is in flight at a time; transactions that arrive meanwhile wait, run one
+ * Group commit. One entry is in flight at a time; transactions that arrive in the meantime wait, run one
  * after another on the resulting state, and share the next entry. A caller gets its result, good or
  * bad, only after everything it could have read is committed.
  */
@@ -148,7 +148,7 @@ export class WriteQueue {
 
   /** Called when a snapshot replaced the state: another manager is the leader. */
   abandon(): void {
-    const reason = 'the state was replaced by that of another leader';
+    const reason = 'the state was replaced by a snapshot from another leader';
     this.#inFlight?.abandoned.resolve({ kind: 'unknown', reason });
   }
 
@@ -181,7 +181,7 @@ export class WriteQueue {
 
   /**
    * Nothing was changed, so no commit confirms that the state was current: a deposed leader could
-   * reject updates for outdated reasons. If another manager has written meanwhile, the transactions
+   * reject updates for outdated reasons. If another manager has written since, the transactions
    * run again.
    */
   async #confirm(batch: Batch, baseVersion: number): Promise<void> {
@@ -294,7 +294,7 @@ export class WriteQueue {
       const { result } = inFlight;
       assert(result !== undefined, `entry ${outcome.version} committed but not applied`);
       if (result.kind === 'applied') return { ...outcome, events: result.events };
-      const reason = 'another manager was the leader meanwhile; nothing was written';
+      const reason = 'another manager was the leader in the meantime; nothing was written';
       return { kind: 'rejected', reason, isLeadershipLost: true };
     } catch (error) {
       return { kind: 'unknown', reason: messageOf(error) };
@@ -338,7 +338,7 @@ function sizeOf(parts: readonly Uint8Array[]): number {
   return size;
 }
 
-/** Whether no entry can hold the transaction. A full queue also exceeds a limit, but only for a moment. */
+/** Whether the transaction is too large for any entry. A full queue is also LIMIT_EXCEEDED, but is transient. */
 export const isOversize = (error: unknown): boolean =>
   hasCode(error, 'LIMIT_EXCEEDED') && error.details['bytes'] !== undefined;
 

@@ -80,7 +80,7 @@ test('entries with whole objects, as older versions wrote them, are supported', 
   );
 });
 
-test('unknown fields are left out of a patch', (t) => {
+test('unknown fields are omitted from a patch', (t) => {
   const before = aTask({ nodeId: 'n1' });
   const patch = { object: aTask({ nodeId: 'n2' }), changed: [1, 6, 9_999] };
   t.deepEqual(patched('task', before, patch), { ...before, nodeId: 'n2' });

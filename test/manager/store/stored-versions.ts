@@ -7,7 +7,7 @@ import {
 } from '#manager/store/stored-versions';
 import { listedVersions, storedParts } from '#test/_support/compatibility/stored-promises';
 
-test('whatever a cluster version added is written only from this version on', (t) => {
+test('fields added in a cluster version are written only from that version on', (t) => {
   const parts = storedParts();
   const forgotten = [...listedVersions()]
     .filter(([part, version]) => (parts.get(part) ?? Infinity) < version)
@@ -19,7 +19,7 @@ test('whatever a cluster version added is written only from this version on', (t
   );
 });
 
-test('the table names existing parts, and versions that the program knows', (t) => {
+test('the table names existing parts, and versions that this build supports', (t) => {
   const parts = storedParts();
   const versions = { ...neededVersions, ...awaitedVersions };
   const named = [...Object.keys(versions), ...repeatedParts];

@@ -38,13 +38,13 @@ const serviceOf = (container: Partial<ContainerSpec>): Service => {
   return Service.create({ id: 's', spec: ServiceSpec.create({ task }) });
 };
 
-test('nothing is refused once the cluster has the version of the program', (t) => {
+test('nothing is rejected once the cluster version matches this build', (t) => {
   t.is(VersionGate.of(stateOf(storeVersion)), undefined);
   t.is(VersionGate.of(State.empty()), undefined);
   t.is(clusterVersionOf(stateOf(1)), 1);
 });
 
-test('a new field is refused, with the managers to update', (t) => {
+test('a new field is rejected, and the error lists the managers to update', (t) => {
   const gate = VersionGate.of(stateOf(0));
   const plain = serviceOf({ image: 'a' });
   t.is(gate?.admit('service', undefined, plain).id, 's');
@@ -55,7 +55,7 @@ test('a new field is refused, with the managers to update', (t) => {
   });
 });
 
-test('what the cluster adds by itself is left out', (t) => {
+test('new fields that the cluster sets itself are omitted', (t) => {
   const gate = VersionGate.of(stateOf(0));
   const imageDigests = [ImageDigest.create({ image: 'a', digest: 'sha256:1' })];
   const service = gate?.admit('service', undefined, { ...serviceOf({ image: 'a' }), imageDigests });
@@ -64,13 +64,13 @@ test('what the cluster adds by itself is left out', (t) => {
   t.true(isKnownToAll(stateOf(1), 'Service.imageDigests'));
 });
 
-test('tasks of a service that has a new field already are written', (t) => {
+test('tasks of a service that already has a new field are written', (t) => {
   const gate = VersionGate.of(stateOf(0));
   const spec = serviceOf({ hasInit: true }).spec?.task;
   t.notThrows(() => gate?.admit('task', undefined, Task.create({ id: 't', spec })));
 });
 
-test('an entry of a newer version is refused as such', (t) => {
+test('an entry of a newer version is rejected as a newer format', (t) => {
   /** An entry with one action, which has this field. */
   const entryWith = (tag: number, write: (writer: protobuf.Writer) => void): Uint8Array => {
     const writer = Writer.create();
