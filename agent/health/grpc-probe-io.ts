@@ -1,6 +1,6 @@
 /**
  * Calls the standard gRPC health service (grpc.health.v1) in a task's network namespace. Node.js cannot enter one, so bash
- * connects there and passes the bytes on. Without TLS.
+ * connects from inside it and relays the bytes. No TLS.
  */
 import { spawn } from 'node:child_process';
 import http2 from 'node:http2';
@@ -26,17 +26,17 @@ exit 0
 `;
 
 const statusNames = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
-/** A valid answer has a few bytes. */
+/** A valid response is only a few bytes. */
 const answerBytesMax = 1_000;
 
-/** Why the check failed; undefined if the service is SERVING. Rejects if the host cannot do it, or at the abort. */
+/** Why the check failed; undefined if the service is SERVING. Rejects if the host cannot run it, or on abort. */
 export async function checkGrpc(
   { enter, address, port, service }: GrpcTarget,
   timeoutMs: Ms,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const [file, ...args] = [...enter, 'bash', '-c', script, 'check', `${port}`, address];
-  // A process group of its own, so that a kill also ends `cat`.
+  // In its own process group, so that a kill also reaches `cat`.
   const child = spawn(file, args, {
     detached: true,
     env: toolEnvironment,
@@ -52,7 +52,7 @@ export async function checkGrpc(
   });
   const socket = child.stdio[4] as Socket;
   const session = http2.connect(`http://localhost:${port}`, { createConnection: () => socket });
-  // Also when the server speaks another protocol; a refused connection is reported by the exit.
+  // Also fires if the server speaks another protocol; the exit handler reports a refused connection.
   session.on('error', (error) => setTimeout(() => resolve(`no gRPC: ${error.message}`), 100));
   ask(session, service).then(resolve, () => undefined);
   try {
@@ -65,7 +65,7 @@ export async function checkGrpc(
     try {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
     } catch {
-      // It has already ended.
+      // It has already exited.
     }
   }
 }
@@ -101,7 +101,7 @@ async function ask(
   return await promise;
 }
 
-/** HealthCheckRequest with `service` in field 1, as one gRPC message. The service has at most 127 bytes. */
+/** HealthCheckRequest with `service` in field 1, as one gRPC message. The name is at most 127 bytes. */
 function requestOf(service: string): Buffer {
   const name = Buffer.from(service);
   const message = name.length === 0 ? name : Buffer.concat([Buffer.of(10, name.length), name]);
@@ -113,7 +113,7 @@ function verdict(head: http2.IncomingHttpHeaders, answer: Buffer): string | unde
   if (code === undefined) return `no gRPC: HTTP status ${Number(head[':status'])}`;
   if (code === '12') return 'the server has no service grpc.health.v1.Health';
   if (code !== '0') return `gRPC status ${String(code)}: ${textOf(head['grpc-message'])}`;
-  // HealthCheckResponse has the status in field 1; 0 is left out.
+  // HealthCheckResponse has the status in field 1; 0 is omitted.
   const status = answer[5] === 8 ? (answer[6] ?? 0) : 0;
   return status === 1 ? undefined : (statusNames[status] ?? `status ${status}`);
 }

@@ -10,27 +10,27 @@ import type { CheckKind, HealthPlan } from './health-plan.ts';
 import { afterCheck, pauseMs, startingHealth } from './health-state.ts';
 import type { NetworkProbe, OpenNetworkProbe } from './probes.ts';
 
-/** Checks that may begin at once on a host; more wait. */
+/** Maximum concurrent checks on a host; the rest wait. */
 export const healthChecksMax = 16;
-/** A check that takes longer is waiting for something: others need not wait for it. */
-const turnMs: Ms = 2_000;
-/** Characters kept of what a check printed. */
+/** A check that takes longer is blocked on something, so it releases its slot to other checks. */
+const slotMs: Ms = 2_000;
+/** Maximum characters of a check's output to keep. */
 const outputMax = 1_000;
-/** Changes that are not a new state are reported at most this often. */
+/** Changes within the same state are reported at most this often. */
 const reportPauseMs: Ms = 1_000;
-/** The same while a container is not ready, which may last: each report is a write to the store. */
+/** The same while a container is not ready, which may last long: each report is a write to the store. */
 const notReadyReportPauseMs: Ms = 60_000;
 
 /** For HTTP checks of services without published ports. */
 const portDefault = 80;
 
-/** What the monitor needs to know of a task. */
+/** What the monitor needs to know about a task. */
 export interface CheckedTask {
   readonly network: NetworkAttachment | undefined;
-  /** By container name; those that have just started have none. */
+  /** By container name; containers that have just started have no entry. */
   readonly health: ReadonlyMap<string, HealthStatus>;
   readonly readiness: ReadonlyMap<string, HealthStatus>;
-  /** Published target ports, as in `80/tcp`. */
+  /** Published target ports, e.g. `80/tcp`. */
   readonly targets: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface HealthHost {
   /** Undefined on a host without networks of its own. */
   readonly openNetworkProbe: OpenNetworkProbe | undefined;
   readonly healthChecks: ConcurrencyLimiter;
-  /** A backup has paused the container of this process: it answers later. */
+  /** Whether a backup has paused this process's container, which delays its responses. */
   isPaused(pid: number): boolean;
   readonly clock: Clock;
   readonly log: Logger;
@@ -49,21 +49,21 @@ interface Check {
   readonly container: ContainerState;
   readonly plan: HealthPlan;
   readonly network: NetworkAttachment | undefined;
-  /** For checks that name none. */
+  /** For checks that specify no port. */
   readonly port: number;
 }
 
-/** What a check found out: nothing, if the host could not do it. */
+/** A check's result; `unknown` if the host could not run it. */
 type Outcome = 'passed' | 'unknown' | HealthFailure;
 
-/** Repeats the checks of one kind of a task's containers, from their start to their end. */
+/** Runs one kind of check periodically on a task's containers, from their start until they exit. */
 export class HealthMonitor {
   readonly #host: HealthHost;
   readonly #kind: CheckKind;
   readonly #onChange: (containerName: string, status: HealthStatus) => void;
   readonly #watched = new Map<string, AbortController>();
 
-  /** `onChange`: for every new state, and for further failures. */
+  /** `onChange`: called on every state change, and for further failures. */
   constructor(
     host: HealthHost,
     kind: CheckKind,
@@ -94,7 +94,10 @@ export class HealthMonitor {
       const check = { container, plan, network: task.network, port };
       this.#repeat(check, status, controller.signal).catch((error: unknown) => {
         if (!controller.signal.aborted)
-          this.#host.log.error('health checks ended', { container: container.id, err: error });
+          this.#host.log.error('health checks stopped unexpectedly', {
+            container: container.id,
+            err: error,
+          });
       });
     }
   }
@@ -108,10 +111,10 @@ export class HealthMonitor {
   async #repeat(check: Check, first: HealthStatus, signal: AbortSignal): Promise<void> {
     const { clock } = this.#host;
     const { plan, container } = check;
-    // Monotonic: setting the clock of the host does not change the age.
+    // Monotonic, so that setting the host's clock does not change the container's age.
     const startedMs = clock.monotonic() - Math.max(0, clock.now() - first.startedAtMs);
     const probe = this.#openProbe(check);
-    // Also during a check: its network namespace is about to be removed.
+    // Closes it even during a check: its network namespace is about to be removed.
     signal.addEventListener('abort', () => probe?.close(), { once: true });
     let status = first;
     let reported = first;
@@ -121,7 +124,7 @@ export class HealthMonitor {
         await sleep(clock, pauseMs(plan, status, clock.monotonic() - startedMs), signal);
         const isPaused = (): boolean => this.#host.isPaused(container.pid);
         const wasPaused = isPaused();
-        const { beganMs, outcome } = await this.#inTurn(signal, () =>
+        const { beganMs, outcome } = await this.#inSlot(signal, () =>
           this.#check(check, probe, signal),
         );
         signal.throwIfAborted();
@@ -142,7 +145,7 @@ export class HealthMonitor {
     }
   }
 
-  async #inTurn(
+  async #inSlot(
     signal: AbortSignal,
     work: () => Promise<Outcome>,
   ): Promise<{ readonly beganMs: Ms; readonly outcome: Outcome }> {
@@ -152,7 +155,7 @@ export class HealthMonitor {
       const over = new AbortController();
       const end = (): void => over.abort();
       begun.result.then(end, end);
-      await sleep(clock, turnMs, over.signal).catch(() => undefined);
+      await sleep(clock, slotMs, over.signal).catch(() => undefined);
       return begun;
     });
     return { beganMs, outcome: await result };
@@ -190,7 +193,7 @@ export class HealthMonitor {
       if (test.kind === 'command' && hasCode(error, 'RUNTIME_ERROR'))
         return failed(messageOf(error));
       const fields = { container: container.id, err: messageOf(error) };
-      if (!signal.aborted) this.#host.log.warn('health check not possible', fields);
+      if (!signal.aborted) this.#host.log.warn('health check could not be run', fields);
       return 'unknown';
     }
   }

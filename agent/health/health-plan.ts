@@ -20,9 +20,9 @@ export interface HealthTimes {
   readonly intervalMs: number;
   readonly timeoutMs: number;
   readonly startPeriodMs: number;
-  /** The interval in the start period. */
+  /** The interval during the start period. */
   readonly startIntervalMs: number;
-  /** Failures in a row until the container is unhealthy. */
+  /** Consecutive failures after which the container is unhealthy. */
   readonly retries: number;
 }
 
@@ -41,7 +41,7 @@ const defaults: HealthTimes = {
 const readinessDefaults: HealthTimes = { ...defaults, intervalMs: 5_000, timeoutMs: 5_000 };
 const shellDefault = ['/bin/sh', '-c'];
 
-/** Undefined without a check. A field of the spec that is unset or 0 is that of the image. */
+/** Undefined if there is no check. Spec fields that are unset or 0 fall back to the image's values. */
 export function healthPlan(
   spec: HealthCheck | undefined,
   image: Pick<ImageConfig, 'health' | 'shell'>,
@@ -60,7 +60,7 @@ export function healthPlan(
   };
 }
 
-/** The same for the readiness check, of which images know nothing. */
+/** The same for the readiness check, which images cannot define. */
 export function readinessPlan(
   spec: HealthCheck | undefined,
   { shell = [] }: Pick<ImageConfig, 'shell'>,
@@ -106,7 +106,7 @@ function testOf(
   return kind === 'CMD' ? { kind: 'command', args } : undefined;
 }
 
-/* A label of containerd has at most 4,096 bytes, so the plan is stored in several. */
+/* A containerd label holds at most 4,096 bytes, so the plan is split across several. */
 
 const labelPrefixes: Readonly<Record<CheckKind, string>> = {
   health: 'tessera.health.',
@@ -135,6 +135,6 @@ export function healthPlanOf(labels: Labels, kind: CheckKind = 'health'): Health
     if (part === undefined) break;
     text += part;
   }
-  // Only the agent writes these labels: those of the user cannot start with `tessera.`.
+  // Only the agent writes these labels: user labels cannot start with `tessera.`.
   return JSON.parse(Buffer.from(text, 'base64').toString()) as HealthPlan;
 }

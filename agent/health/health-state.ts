@@ -1,6 +1,6 @@
 /**
- * The health of a container as a state machine: what a check changes, and when the next one is due. Docker's rules, with one
- * difference: until a check has passed there are additional ones, whose failures do not count. So a task that is ready
+ * A container's health as a state machine: what a check changes, and when the next one is due. Follows Docker's rules,
+ * except that until a check has passed, extra checks run whose failures do not count. So a task that is ready
  * after a second need not wait for the end of the first interval. Pure.
  */
 import type { Ms } from '#lib';
@@ -8,21 +8,21 @@ import type { HealthFailure } from '#proto';
 import { HealthState, HealthStatus } from '#proto';
 import type { HealthTimes } from './health-plan.ts';
 
-/** Failed checks whose output is kept. */
+/** Number of failed checks whose output is kept. */
 const failuresMax = 3;
-/** The first additional check. Later ones come when the container is half as old again, so that it waits little longer than needed. */
+/** Delay of the first extra check. Later delays are half the container's age, so it waits little longer than needed. */
 const firstPauseMs: Ms = 500;
-/** Also with a shorter interval. */
+/** Applies even if the interval is shorter. */
 const pauseMinMs: Ms = 100;
 
 export const startingHealth = (startedAtMs: number): HealthStatus =>
   HealthStatus.create({ state: HealthState.STARTING, startedAtMs });
 
-/** The age of the container from which on failures count, even if no check has passed. */
+/** The container age after which failures count, even if no check has passed. */
 const countedFromMs = ({ startPeriodMs, intervalMs }: HealthTimes): Ms =>
   startPeriodMs > 0 ? startPeriodMs : intervalMs;
 
-/** `ageMs`: of the container, when the check began. `failure`: undefined = it passed. */
+/** `ageMs`: the container's age when the check began. `failure`: undefined if it passed. */
 export function afterCheck(
   times: HealthTimes,
   status: HealthStatus,

@@ -1,4 +1,4 @@
-/** What users read about failed checks. Pure. */
+/** User-facing messages about failed checks. Pure. */
 import type { HealthStatus } from '#proto';
 import { HealthState } from '#proto';
 import type { CheckKind } from './health-plan.ts';

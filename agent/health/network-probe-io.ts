@@ -1,5 +1,5 @@
 /**
- * Checks ports from a task's network namespace. A shell stays there between the checks, so that each costs one small
+ * Checks ports from a task's network namespace. A shell stays in it between checks, so that each costs one small
  * process; bash connects without further tools.
  */
 import { ClusterError, hasCode } from '#lib';
@@ -46,12 +46,12 @@ export const openNetworkProbe: OpenNetworkProbe = (namespacePath, address) => {
       }
     },
     close: () => {
-      closing.abort(new ClusterError('CANCELLED', 'the check was ended'));
+      closing.abort(new ClusterError('CANCELLED', 'the check was cancelled'));
       shell.close();
     },
   };
 };
 
-/** Without HTML tags, carriage returns, and the sizes of chunks, which are on lines of their own. */
+/** Strips HTML tags, carriage returns and the chunk size lines of chunked encoding. */
 const readable = (text: string): string =>
   text.replaceAll(/^[0-9a-f]{1,8}\r\n/gm, '').replaceAll(/<[^<>]*>|\r/g, '');

@@ -1,5 +1,5 @@
 /**
- * Lines of bash that connect file descriptor 3 to a port of a task, or end with exit code 1. Arguments: port, the task's
+ * Bash lines that connect file descriptor 3 to a task's port, or exit with code 1. Arguments: port, the task's
  * address.
  */
 export const connectLines = String.raw`

@@ -1,13 +1,13 @@
-/** Checks from a task's network namespace, without a process in its containers, as a port. */
+/** Port for checks that run from a task's network namespace, without a process in its containers. */
 import type { Ms } from '#lib';
 import type { HealthTest } from './health-plan.ts';
 
 export type NetworkTest = Exclude<HealthTest, { readonly kind: 'command' }>;
 
 export interface NetworkProbe {
-  /** Why the check failed; undefined if it passed. One at a time. Rejects if the host cannot do it. */
+  /** Why the check failed; undefined if it passed. One at a time. Rejects if the host cannot run it. */
   check(test: NetworkTest, timeoutMs: Ms): Promise<string | undefined>;
-  /** Ends a check in progress. */
+  /** Cancels a check in progress. */
   close(): void;
 }
 

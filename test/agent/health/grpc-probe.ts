@@ -61,7 +61,7 @@ test('only a service that is SERVING passes', async (t) => {
   t.is(await check(port, 'mail'), 'gRPC status 5: unknown service: 100 %');
 });
 
-test('a server without the health service, without gRPC, or without an answer fails', async (t) => {
+test('a server without the health service, without gRPC, or without a response fails', async (t) => {
   const other = await grpcServer(t, { other: { ...method, path: '/a.B/C' } });
   t.is(await check(other), 'the server has no service grpc.health.v1.Health');
   const web = createHttpServer((_request, response) => response.writeHead(404).end());
@@ -79,14 +79,14 @@ test('a server without the health service, without gRPC, or without an answer fa
   t.regex((await check(plainPort)) ?? '', /^(?:no gRPC: |the connection ended)/);
 });
 
-test('a closed port fails, and a closed probe ends its check', async (t) => {
+test('a closed port fails, and a closed probe cancels its check', async (t) => {
   const server = createServer(() => undefined);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const probe = openNetworkProbe('', '');
   const checked = probe.check({ kind: 'grpc', port, service: '' }, 60_000);
   probe.close();
-  await t.throwsAsync(checked, { message: 'the check was ended' });
+  await t.throwsAsync(checked, { message: 'the check was cancelled' });
   await new Promise((resolve) => server.close(resolve));
   t.is(await check(port), `nothing accepts connections on port ${port}`);
 });

@@ -9,7 +9,7 @@ const image = {
 const testOf = (...args: Parameters<typeof healthPlan>) => healthPlan(...args)?.test;
 const inShell = (line: string) => ({ kind: 'command', args: ['/bin/sh', '-c', line] }) as const;
 
-test('each setting is that of the service, else of the image, else the default of Docker', (t) => {
+test("each setting comes from the service, else the image, else Docker's default", (t) => {
   const spec = HealthCheck.create({ retries: 2, startPeriodMs: 9_000 });
   t.deepEqual(healthPlan(spec, image), {
     test: inShell('curl -f localhost'),
@@ -21,7 +21,7 @@ test('each setting is that of the service, else of the image, else the default o
   });
 });
 
-test('the test of the service replaces that of the image', (t) => {
+test("the service's test replaces the image's", (t) => {
   const command = { args: ['true'], isShell: true };
   const spec = HealthCheck.create({ test: { kind: 'command', command } });
   t.deepEqual(testOf(spec, image), inShell('true'));
@@ -45,7 +45,7 @@ test('there is no check without a test, or when it is disabled', (t) => {
   });
 });
 
-test('a plan of any length fits into labels of containerd', (t) => {
+test('a plan of any length fits into containerd labels', (t) => {
   const plan = healthPlan(undefined, {
     health: { ...none, test: ['CMD-SHELL', 'é"\n'.repeat(10_000)] },
   });

@@ -1,4 +1,4 @@
-/** The rules of Docker's health checks, and the additional checks at the start. */
+/** Docker's health check rules, and the extra checks at startup. */
 import test from 'ava';
 import { HealthFailure, HealthState, HealthStateNames } from '#proto';
 import type { HealthStatus } from '#proto';
@@ -31,7 +31,7 @@ function run(times: HealthTimes, results: string, from: HealthStatus = startingH
   return { log, status };
 }
 
-test('a container that passes its first check is healthy at once, then checked in intervals', (t) => {
+test('a container that passes its first check is healthy immediately, then checked periodically', (t) => {
   t.deepEqual(run(docker, '+++').log, ['0.5 healthy', '30.5 healthy', '60.5 healthy']);
 });
 
@@ -75,11 +75,11 @@ test('a success resets the number of failures and their output', (t) => {
   t.is(status.state, HealthState.HEALTHY);
 });
 
-test('with one retry the first failure that counts is enough', (t) => {
+test('with one retry the first failure that counts makes it unhealthy', (t) => {
   t.deepEqual(run({ ...docker, retries: 1 }, '+-').log, ['0.5 healthy', '30.5 unhealthy 1']);
 });
 
-test('a short interval is never exceeded, and at least 100 ms', (t) => {
+test('a short interval is never exceeded, and is at least 100 ms', (t) => {
   t.deepEqual(run({ ...docker, intervalMs: 200 }, '---').log, [
     ...['0.2 starting 1', '0.4 starting 2', '0.6 unhealthy 3'],
   ]);

@@ -77,7 +77,7 @@ test('a task that is not ready closes its ports and keeps running, and opens the
   t.is(status()?.error, '');
 });
 
-test('health and readiness are separate: only the first one ends the task', async (t) => {
+test('health and readiness are separate: only a failed health check stops the task', async (t) => {
   const health = HealthCheck.create({ test: command('healthy'), intervalMs: 1_000 });
   const { world, begin, status, failing, areOpen } = await worldWith({ health });
   begin();
@@ -117,7 +117,7 @@ test('the output of many checks stays within the size of a report', async (t) =>
   t.true(bytes > 1_000 && bytes <= 9_000, `${bytes} bytes`);
 });
 
-test('after a crash the managers learn the readiness that the host has, if they knew a later one', async (t) => {
+test('after a crash the agent reports its own readiness, even if the managers had a later one', async (t) => {
   const { world, begin, status, readiness } = await worldWith();
   begin();
   await world.reaches('t1', RUNNING);
@@ -136,7 +136,7 @@ test('after a crash the managers learn the readiness that the host has, if they 
   t.is(status()?.error, '');
 });
 
-test('after a crash the managers keep what the disk of the host has lost', async (t) => {
+test('after a crash the managers keep what the host’s disk has lost', async (t) => {
   const { world, begin, status, readiness } = await worldWith();
   begin();
   await world.until('a container', () => world.container('t1')?.phase === 'running');

@@ -66,7 +66,7 @@ test('a hung check is a failure after its time-out', async (t) => {
   t.regex(status()?.error ?? '', /^unhealthy: no result after 2 s connecting/);
 });
 
-test('a restarted agent goes on with the number of failures', async (t) => {
+test('a restarted agent keeps the failure count', async (t) => {
   const { world, begin, fail, health } = await worldWith({ intervalMs: 20_000 });
   begin();
   await world.reaches('t1', RUNNING);
@@ -92,7 +92,7 @@ test('a backup that pauses a task does not make it unhealthy', async (t) => {
   await world.reaches('t1', FAILED);
 });
 
-test('a check that the host cannot do is not a failure', async (t) => {
+test('a check that the host cannot run is not a failure', async (t) => {
   const { world, begin, status } = await worldWith({ intervalMs: 1_000, retries: 1 });
   begin();
   await world.reaches('t1', RUNNING);
@@ -103,7 +103,7 @@ test('a check that the host cannot do is not a failure', async (t) => {
   t.is(status()?.state, RUNNING);
 });
 
-test('a task that is to stop is not checked any longer', async (t) => {
+test('a task that should stop is no longer checked', async (t) => {
   const { world, begin, status, fail } = await worldWith({ intervalMs: 100, retries: 1 });
   begin();
   await world.reaches('t1', RUNNING);
