@@ -1,4 +1,4 @@
-/** Runs tools of the host (ip, nft, fallocate) with limits for time, output and number. */
+/** Runs host tools (ip, nft, fallocate) with limits on time, output and concurrency. */
 import { spawn } from 'node:child_process';
 import { ClusterError } from '#lib';
 import { ConcurrencyLimiter } from '../concurrency-limiter.ts';
@@ -11,19 +11,19 @@ export interface CommandResult {
 }
 
 export interface CommandOptions {
-  /** Written to the standard input, which is then closed. */
+  /** Written to standard input, which is then closed. */
   readonly stdin?: string;
-  /** Default 15 s; the command is killed then. */
+  /** The command is killed after this. Default 15 s. */
   readonly deadlineMs?: number;
   readonly signal?: AbortSignal;
-  /** It may wait for a file server: other commands do not wait for its turn. */
+  /** The command may block on a file server, so it uses a separate queue that does not hold up other commands. */
   readonly isWaiting?: boolean;
 }
 
 export const commandDeadlineMs = 15_000;
-/** Output per stream; a command with more is killed. */
+/** Output limit per stream; a command that exceeds it is killed. */
 const outputBytesMax = 32 << 20;
-/** Concurrent commands; more wait. */
+/** Maximum concurrent commands; the rest wait. */
 const commandsMax = 16;
 
 /**
@@ -34,12 +34,12 @@ export const toolEnvironment = {
   LC_ALL: 'C',
 };
 
-const turns = new ConcurrencyLimiter(commandsMax);
-const waitingTurns = new ConcurrencyLimiter(commandsMax);
+const commandLimiter = new ConcurrencyLimiter(commandsMax);
+const blockingLimiter = new ConcurrencyLimiter(commandsMax);
 const noSignal = new AbortController().signal;
 
 /**
- * Resolves whatever the exit code is. DEADLINE_EXCEEDED, CANCELLED, FAILED_PRECONDITION if the program is not installed,
+ * Resolves regardless of the exit code. DEADLINE_EXCEEDED, CANCELLED, FAILED_PRECONDITION if the program is not installed,
  * INTERNAL if it cannot be started.
  */
 export async function runCommand(
@@ -47,7 +47,7 @@ export async function runCommand(
   options: CommandOptions = {},
 ): Promise<CommandResult> {
   const { signal = noSignal, isWaiting = false } = options;
-  const limiter = isWaiting ? waitingTurns : turns;
+  const limiter = isWaiting ? blockingLimiter : commandLimiter;
   return await limiter.run('normal', signal, () => spawnCommand(argv, options));
 }
 
@@ -55,7 +55,7 @@ function spawnCommand(argv: readonly string[], options: CommandOptions): Promise
   const [file = '', ...args] = argv;
   const { stdin, signal, deadlineMs = commandDeadlineMs } = options;
   return new Promise((resolve, reject) => {
-    // A process group of its own, so that its helpers end with it: mount.nfs would go on and mount unneeded storage.
+    // In its own process group, so that its helpers are killed too: mount.nfs would go on to mount unneeded storage.
     const child = spawn(file, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: toolEnvironment,
@@ -65,7 +65,7 @@ function spawnCommand(argv: readonly string[], options: CommandOptions): Promise
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
       } catch {
-        // It has ended.
+        // It has exited.
       }
     };
     const timer = setTimeout(() => {
@@ -106,7 +106,7 @@ function spawnCommand(argv: readonly string[], options: CommandOptions): Promise
       settle();
       resolve({ stdout: stdout(), stderr: stderr(), exitCode: code ?? 137 });
     });
-    // The command may end without reading its input.
+    // The command may exit without reading its input.
     child.stdin.on('error', () => undefined);
     child.stdin.end(stdin ?? '');
   });

@@ -1,6 +1,6 @@
 /**
  * Encrypted files of the agent. Layout: "TSSEALED" | format, 1 byte | ciphertext. Files without this header are in plain
- * text, as older versions wrote them: they are read, and encrypted when they are written again.
+ * text, as older versions wrote them: they are still read, and are encrypted on the next write.
  */
 import { newerFormat } from '#lib';
 

@@ -9,15 +9,15 @@ import { pathExists } from './mounts-io.ts';
 import { payloadFiles } from './payload-files-io.ts';
 import { hasReachableServer, hostsText, resolverText } from '../network/dns/resolver-file.ts';
 
-/** No name of a volume begins with a dot. */
+/** Volume names never begin with a dot. */
 const clusterName = '.cluster';
 
 /** systemd-resolved keeps the real servers here when /etc/resolv.conf names only its stub. */
 const resolverPaths = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
 
 /**
- * Under `directory`: `volumes/NAME/_data` for named volumes, `volumes/.cluster/` for those of the cluster, `tasks/ID/` for the files and
- * anonymous volumes of a task. Secrets and configs are under `payloadDirectory`.
+ * Under `directory`: `volumes/NAME/_data` for named volumes, `volumes/.cluster/` for cluster volumes, `tasks/ID/` for a
+ * task's files and anonymous volumes. Secrets and configs are under `payloadDirectory`.
  */
 export function hostFiles(
   directory: string,
@@ -111,7 +111,7 @@ function safeName(name: string): string {
   );
 }
 
-/** Volumes may be readable to all inside a container. On the host only root can enter `root`. */
+/** Volumes may be world-readable inside a container. On the host only root can enter `root`. */
 async function createDirectory(root: string, path: string): Promise<string> {
   await mkdir(root, { recursive: true, mode: 0o700 });
   await mkdir(path, { recursive: true });

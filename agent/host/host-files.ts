@@ -1,4 +1,4 @@
-/** Files and directories on the host that tasks need, as a port. Real: `host-files-io.ts`. */
+/** Port for the host files and directories that tasks need. Real: `host-files-io.ts`. */
 import type { DnsConfig } from '#proto';
 import type { ClusterVolumes } from '../volumes/cluster-volumes.ts';
 import type { PayloadFile } from './payload-files.ts';
@@ -8,7 +8,7 @@ export interface TaskFilesRequest {
   readonly hostname: string;
   /** The task's own addresses for /etc/hosts; empty ones are ignored. */
   readonly addresses: readonly string[];
-  /** DNS servers of this host for the task; none = the task uses the servers of the host's resolv.conf. */
+  /** This host's DNS servers for the task; if empty, the task uses the servers in the host's resolv.conf. */
   readonly gateways: readonly string[];
   readonly dns: DnsConfig | undefined;
   /** Additional entries for /etc/hosts: "name:address". */

@@ -1,4 +1,4 @@
-/** Mount points of this host, without touching them: whoever does waits for as long as a network file system has no server. */
+/** Lists this host's mount points without accessing them: any access blocks while a network file system's server is down. */
 import { readFileSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -6,7 +6,7 @@ import { ClusterError, hasCode } from '#lib';
 import { runCommand } from './command-io.ts';
 import type { CommandResult } from './command-io.ts';
 
-/** For a path to show that it exists. */
+/** Timeout for checking that a path exists. */
 const answerMs = 10_000;
 
 export const mountPoints = (): readonly string[] =>
@@ -19,7 +19,7 @@ const unescaped = (path: string): string =>
     String.fromCharCode(Number.parseInt(octal, 8)),
   );
 
-/** The folder above `path` is on a disk of this host. */
+/** The parent folder of `path` must be on a local disk. */
 export async function isMounted(path: string): Promise<boolean> {
   const parent = await realpath(dirname(path)).catch(() => '');
   return parent !== '' && mountPoints().includes(join(parent, basename(path)));
@@ -28,7 +28,7 @@ export async function isMounted(path: string): Promise<boolean> {
 /** Checks in progress: many tasks may wait for the same server. */
 const asked = new Map<string, Promise<boolean>>();
 
-/** As `askFileSystem`. */
+/** Runs through `askFileSystem`. */
 export function pathExists(path: string): Promise<boolean> {
   const ask = async (): Promise<boolean> =>
     (await askFileSystem([path], ['test', '-e', path])).exitCode === 0;
@@ -37,7 +37,7 @@ export function pathExists(path: string): Promise<boolean> {
   return known;
 }
 
-/** Those of the paths that are folders. As `askFileSystem`. */
+/** Returns the paths that are folders. Runs through `askFileSystem`. */
 export async function foldersAmong(paths: readonly string[]): Promise<ReadonlySet<string>> {
   if (paths.length === 0) return new Set();
   const script = 'for path; do [ ! -d "$path" ] || printf "%s\\0" "$path"; done';
@@ -46,8 +46,8 @@ export async function foldersAmong(paths: readonly string[]): Promise<ReadonlySe
 }
 
 /**
- * For paths that users name, and their volumes: they may be on a server that is gone. A process of its own waits for it: a
- * synchronous call would stop this process, and four others would block all others. UNAVAILABLE without an answer.
+ * For user-supplied paths and volumes, whose server may be down. Runs in a child process: a synchronous call would
+ * block this process, and four asynchronous ones would exhaust the thread pool. UNAVAILABLE on timeout.
  */
 export async function askFileSystem(
   paths: readonly string[],

@@ -6,7 +6,7 @@ import { runCommand } from './command-io.ts';
 import type { PayloadFiles } from './payload-files.ts';
 
 /**
- * Under `directory`, on a tmpfs of its own: `TASK/N`. Only root can enter it; containers get single files as bind mounts.
+ * Files are `TASK/N` under `directory`, a dedicated tmpfs that only root can enter. Containers get them as bind mounts.
  * A reboot removes everything.
  */
 export function payloadFiles(directory: string): PayloadFiles {
@@ -58,7 +58,7 @@ const exists = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Whether there is a file system of its own. */
+/** Whether `directory` is a separate file system. */
 function isMounted(directory: string): boolean {
   try {
     return statSync(directory).dev !== statSync(dirname(directory)).dev;
@@ -67,7 +67,7 @@ function isMounted(directory: string): boolean {
   }
 }
 
-/** Pages of a tmpfs may go to the swap disk, unless the kernel (6.4 and later) supports `noswap`. */
+/** Pages of a tmpfs may be swapped out, unless the kernel (6.4 and later) supports `noswap`. */
 async function mountMemory(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (isMounted(directory)) return;

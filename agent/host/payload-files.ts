@@ -1,4 +1,4 @@
-/** The secrets and configs of a task as files on the host, as a port. Real: `payload-files-io.ts`. */
+/** Port for a task's secrets and configs as files on the host. Real: `payload-files-io.ts`. */
 
 /** One file of a container. */
 export interface PayloadFile {
@@ -10,10 +10,10 @@ export interface PayloadFile {
   readonly mode: number;
 }
 
-/** All calls are idempotent. RUNTIME_ERROR for errors of the host. */
+/** All calls are idempotent. RUNTIME_ERROR for host errors. */
 export interface PayloadFiles {
   /** Writes files to memory, never to a disk; resolves to their paths by key. Existing ones are left as they are. */
   write(taskId: string, files: readonly PayloadFile[]): Promise<ReadonlyMap<string, string>>;
-  /** Removes those of a task, which need not exist. */
+  /** Removes a task's files, which need not exist. */
   remove(taskId: string): Promise<void>;
 }

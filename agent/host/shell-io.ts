@@ -1,5 +1,5 @@
 /**
- * A long-running `sh` that runs tools of the host one after the other. To fork the daemon copies its page tables, which
+ * A long-running `sh` that runs host tools sequentially. Forking the daemon copies its page tables, which
  * blocks it for 3 to 10 ms; forking the small shell takes a tenth of that.
  */
 import { spawn } from 'node:child_process';
@@ -10,7 +10,7 @@ import { ClusterError } from '#lib';
 import { commandDeadlineMs, toolEnvironment } from './command-io.ts';
 import type { CommandOptions, CommandResult } from './command-io.ts';
 
-/** Characters per stream of a command; if there are more the shell is killed. */
+/** Maximum characters per stream of a command; beyond it, the shell is killed. */
 const outputMax = 4 << 20;
 
 export type ShellOptions = Pick<CommandOptions, 'stdin' | 'deadlineMs'>;
@@ -27,8 +27,8 @@ export class Shell {
   }
 
   /**
-   * Resolves whatever the exit code is; 127 = the tool does not exist. DEADLINE_EXCEEDED after `deadlineMs` (15 s) without
-   * the time in the queue; RUNTIME_ERROR if the shell ends meanwhile. The next command gets a new shell.
+   * Resolves regardless of the exit code; 127 = the tool does not exist. DEADLINE_EXCEEDED after `deadlineMs` (15 s), not
+   * counting queue time; RUNTIME_ERROR if the shell exits during the command. The next command gets a new shell.
    */
   run(argv: readonly string[], options: ShellOptions = {}): Promise<CommandResult> {
     const result = this.#last.then(() => {
@@ -36,7 +36,7 @@ export class Shell {
         this.#process = new ShellProcess(this.#enter);
       return this.#process.run(argv, options);
     });
-    // Only the caller gets the error; the next command just waits for the end.
+    // Only the caller gets the error; the next command just waits for completion.
     this.#last = result.catch(() => undefined);
     return result;
   }
@@ -62,7 +62,7 @@ class ShellProcess {
 
   constructor(enter: readonly string[]) {
     const [file, ...args] = [...enter, 'sh'];
-    // A process group of its own, so that a kill also ends the children.
+    // In its own process group, so that a kill also reaches its children.
     this.#child = spawn(file, args, { detached: true, env: toolEnvironment });
     this.#child.on('error', (error) => this.#end(`cannot be run: ${error.message}`));
     this.#child.on('close', (code, signal) => this.#end(`ended: ${signal ?? code}`));
@@ -121,7 +121,7 @@ class ShellProcess {
     try {
       if (pid !== undefined) process.kill(-pid, 'SIGKILL');
     } catch {
-      // It has already ended.
+      // It has already exited.
     }
     this.#pending?.settle(reason);
   }

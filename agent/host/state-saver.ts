@@ -21,15 +21,15 @@ export interface StateSaverOptions<S> {
   readonly collect: () => Savable<S>;
 }
 
-/** A longer save counts as failed. */
+/** A save that takes longer counts as failed. */
 const saveDeadlineMs: Ms = 10_000;
-/** After a failure. */
+/** Retry delay after a failure. */
 const retryMs: Ms = 30_000;
 
 /**
- * Saves state of the agent, one save at a time: requests during a save share the next one. After a failure, which is logged
- * and counted, the agent goes on and tries again later: the state is needed after a restart, until the first full set of
- * the managers replaces it.
+ * Saves agent state, one save at a time: requests made during a save share the next one. After a failure, which is
+ * logged and counted, the agent continues and retries later: the state is needed after a restart, until the first full
+ * set from the managers replaces it.
  */
 export class StateSaver<S> {
   readonly #options: StateSaverOptions<S>;
@@ -38,7 +38,7 @@ export class StateSaver<S> {
   #next: Promise<boolean> | undefined;
   #timer: Timer | undefined;
   #retry: Timer | undefined;
-  /** Maybe after its deadline: a second one would write to the same file. */
+  /** A write is in progress, possibly past its deadline; a second one would write to the same file. */
   #isWriting = false;
   #isAbandoned = false;
   #isClosed = false;

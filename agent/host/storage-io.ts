@@ -9,7 +9,7 @@ import type { FileCipher } from './encrypted-file.ts';
 import { agentStateBytesMax } from './storage-port.ts';
 import type { AgentStorage } from './storage-port.ts';
 
-/** Files are encrypted, since they contain secrets, registry passwords and environments of tasks. Each is replaced atomically. */
+/** Files are encrypted, since they contain secrets, registry passwords and task environments. Each is replaced atomically. */
 export function fileStorage(directory: string, cipher: FileCipher, log: Logger): AgentStorage {
   const assignments = new StateFile(directory, 'assignments', AgentState, cipher, log);
   const networks = new StateFile(directory, 'networks', NetworkState, cipher, log);

@@ -1,7 +1,7 @@
-/** State that the agent keeps across restarts, as a port. Real: files (`storage-io.ts`). */
+/** Port for the state that the agent keeps across restarts. Real: files (`storage-io.ts`). */
 import type { AgentState, NetworkState, PayloadState } from '#proto';
 
-/** Size limit of the encoded state: some 10,000 tasks. */
+/** Size limit of the encoded state: about 10,000 tasks. */
 export const agentStateBytesMax = 64 << 20;
 
 export interface AgentStorage {
@@ -14,7 +14,7 @@ export interface AgentStorage {
    * larger than `agentStateBytesMax`; RUNTIME_ERROR for disk errors.
    */
   save(state: AgentState): Promise<void>;
-  /** Like `load` and `save`, for the networks of this node. */
+  /** Like `load` and `save`, for this node's networks. */
   loadNetworks(): Promise<NetworkState | undefined>;
   saveNetworks(state: NetworkState): Promise<void>;
   /** Likewise for the secrets and configs of its tasks. */

@@ -1,6 +1,6 @@
 /**
- * A small shell beside the agent, which kills containers at the end of their lease. It outlives the agent: systemd ends only
- * the main process of tesserad. Times are those of /proc/uptime, which counts while the host is suspended.
+ * A small shell next to the agent that kills containers when their lease expires. It outlives the agent: systemd stops
+ * only tesserad's main process. Times come from /proc/uptime, which keeps counting while the host is suspended.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -9,8 +9,8 @@ import type { GuardedContainer, TaskGuard } from '../runtime/task-guard.ts';
 import { toolEnvironment } from './command-io.ts';
 
 /**
- * Arguments: the list, then the command that kills a container. The first line of the list is the time of the lease; others are
- * a time in seconds and a container. A later shell replaces this one.
+ * Arguments: the list file, then the command that kills a container. The list's first line is the lease renewal time; each
+ * other line is a deadline in seconds and a container. This shell exits when a newer one replaces it.
  */
 const script = String.raw`
 list=$1; shift
@@ -30,7 +30,7 @@ const uptimeSeconds = async (): Promise<number> =>
 export function taskGuard(path: string, containerdSocket: string): TaskGuard {
   let child: ChildProcess | undefined;
   let writes = 0;
-  /** The list is written by one call at a time: a rename may not be overtaken. */
+  /** Serializes writes of the list, so that renames happen in order. */
   let last: Promise<void> = Promise.resolve();
 
   const start = (): void => {

@@ -24,24 +24,24 @@ export interface HostLoad {
 export interface HostFacts {
   /** Programs of `tools` that are not installed. */
   readonly missingTools: readonly string[];
-  /** Why containerd does not answer; empty if it does. */
+  /** Why containerd does not respond; empty if it does. */
   readonly containerdError: string;
   readonly hasVxlan: boolean;
   readonly hasOverlayfs: boolean;
   readonly disks: readonly Disk[];
-  /** Undefined if the host does not tell. */
+  /** Undefined if the host does not report it. */
   readonly load?: HostLoad | undefined;
 }
 
 const { WARNING, OVERLAY_NETWORKS, NETWORKS, ALL_TASKS } = HostProblemImpact;
 
-/** Without `bridge` only overlay networks fail; without the other two tasks run with restrictions. */
+/** Without `bridge` only overlay networks fail; without the other two, tasks run with restrictions. */
 const impacts: Readonly<Record<string, HostProblemImpact>> = {
   bridge: OVERLAY_NETWORKS,
   ss: WARNING,
   conntrack: WARNING,
 };
-/** A disk with less available space counts as full; a small disk with less than a twentieth of its size. */
+/** A disk with less available space counts as full; for a small disk the threshold is 5% of its size. */
 const availableMinBytes = 64 << 20;
 const availableMinShare = 0.05;
 /** Clock differences that count as a problem. Reported in steps, so that the text does not change with every check. */
@@ -56,7 +56,7 @@ const clockSteps: readonly (readonly [Ms, string])[] = [
 export const problemText = ({ what, remedy }: HostProblem): string =>
   remedy === '' ? what : `${what}; ${remedy}`;
 
-/** The worst first. `clockAheadMs`: difference to the managers' clock; 0 = none, or not known. */
+/** Worst first. `clockAheadMs`: offset from the managers' clock; 0 = none, or unknown. */
 export function findProblems(facts: HostFacts, clockAheadMs: Ms): readonly HostProblem[] {
   const problems = [
     ...containerd(facts),
@@ -144,7 +144,7 @@ function clock(aheadMs: Ms): readonly HostProblem[] {
   return [
     HostProblem.create({
       code: 'clock',
-      what: `the clock of this host is more than ${step[1]} ${aheadMs > 0 ? 'ahead of' : 'behind'} that of the managers`,
+      what: `the clock of this host is more than ${step[1]} ${aheadMs > 0 ? 'ahead of' : 'behind'} the managers' clock`,
       remedy:
         "synchronize all hosts with NTP ('timedatectl set-ntp true', or install chrony): certificates and log timestamps depend on it",
       impact: WARNING,

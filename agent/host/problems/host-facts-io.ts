@@ -1,4 +1,4 @@
-/** Reads the facts of the host: programs, kernel features, disks, containerd. */
+/** Collects host facts: programs, kernel features, disks, containerd. */
 import { constants } from 'node:fs';
 import { access, readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -60,17 +60,17 @@ function untilTrue(check: () => Promise<boolean>): () => Promise<boolean> {
   };
 }
 
-/** Where each tool was found last. */
-const places = new Map<string, string>();
+/** Where each tool was last found. */
+const locations = new Map<string, string>();
 
-/** In the search path of the agent's own commands. */
+/** Searches the PATH used for the agent's own commands. */
 async function isInstalled(name: string): Promise<boolean> {
   const folders = toolEnvironment.PATH.split(':');
-  const last = places.get(name);
+  const last = locations.get(name);
   for (const folder of last === undefined ? folders : [last, ...folders])
     try {
       await access(join(folder, name), constants.X_OK);
-      places.set(name, folder);
+      locations.set(name, folder);
       return true;
     } catch {
       // Try the next folder.

@@ -5,7 +5,7 @@ import type { HostLoad } from './findings.ts';
 const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 const numberIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 0);
 
-/** Undefined if the host does not tell. */
+/** Undefined if the host does not report it. */
 export async function hostLoad(): Promise<HostLoad | undefined> {
   const [memory, stalls, average, pidMax, threadsMax] = await Promise.all([
     read('/proc/meminfo'),

@@ -42,7 +42,7 @@ export class HostMonitor {
     );
   }
 
-  /** The worst first; none before the first check. */
+  /** Worst first; none before the first check. */
   get problems(): readonly HostProblem[] {
     return this.#facts === undefined ? [] : findProblems(this.#facts, this.#clockAheadMs);
   }

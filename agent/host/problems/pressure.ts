@@ -1,12 +1,12 @@
 /**
- * Whether a resource of the host is nearly exhausted. It begins at one threshold and ends at another one, a minute later at
- * the earliest, so that a node does not change its mind with every task. Pure.
+ * Detects when a host resource is nearly exhausted. Pressure begins at one threshold and ends at another, at least a
+ * minute later, so that it does not flap with every task. Pure.
  */
 import type { Ms } from '#lib';
 import { NodePressure, PressureKind } from '#proto';
 import type { Disk, HostFacts } from './findings.ts';
 
-/** `lastMs`: when the resource was last found short, monotonic. */
+/** `lastMs`: when the resource was last found to be low (monotonic clock). */
 export interface PressureState {
   readonly pressure: NodePressure;
   readonly lastMs: Ms;
@@ -19,7 +19,7 @@ const limits = {
   memoryAvailablePercent: { begin: 5, end: 10 },
   memoryStallPercent: { begin: 25, end: 10 },
   diskAvailablePercent: { begin: 5, end: 8 },
-  /** A large disk has room enough with a small share of it. */
+  /** On a large disk, a small percentage is still enough space. */
   diskAvailableBytes: { begin: 5 * 2 ** 30, end: 8 * 2 ** 30 },
   processesPercent: { begin: 90, end: 80 },
 } as const;
@@ -27,7 +27,7 @@ const limits = {
 const percent = (part: number, whole: number): number => (whole > 0 ? (100 * part) / whole : 100);
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
 
-/** Why each resource is short; `side`: with the limits for the begin or the end. */
+/** Why each resource is low; `side` selects the `begin` or `end` thresholds. */
 function shortages(
   { disks, load }: HostFacts,
   side: 'begin' | 'end',
@@ -43,16 +43,16 @@ function shortages(
   const { memoryBytes, memoryAvailableBytes, memoryStallPercent, processes, processesMax } = load;
   const available = percent(memoryAvailableBytes, memoryBytes);
   if (available < limits.memoryAvailablePercent[side])
-    found.set(PressureKind.MEMORY, `${gigabytes(memoryAvailableBytes)} of memory are available`);
+    found.set(PressureKind.MEMORY, `${gigabytes(memoryAvailableBytes)} of memory is available`);
   else if (memoryStallPercent > limits.memoryStallPercent[side])
     found.set(
       PressureKind.MEMORY,
-      `processes waited for memory in ${Math.round(memoryStallPercent)} % of a minute`,
+      `processes stalled on memory for ${Math.round(memoryStallPercent)} % of the last minute`,
     );
   if (processesMax > 0 && percent(processes, processesMax) > limits.processesPercent[side])
     found.set(
       PressureKind.PROCESSES,
-      `${processes} of ${processesMax} processes and threads exist`,
+      `${processes} of ${processesMax} processes and threads are in use`,
     );
   return found;
 }
@@ -61,7 +61,7 @@ const isDiskShort = ({ sizeBytes, availableBytes }: Disk, side: 'begin' | 'end')
   percent(availableBytes, sizeBytes) < limits.diskAvailablePercent[side] &&
   availableBytes < limits.diskAvailableBytes[side];
 
-/** The pressures after a check. Those that last keep their text. */
+/** The pressures after a check. Ongoing ones keep their message. */
 export function nextPressures(
   before: readonly PressureState[],
   facts: HostFacts,

@@ -1,4 +1,4 @@
-/** Installs packages with apt-get, in a systemd unit of its own: the package restarts tesserad. */
+/** Installs packages with apt-get, in a separate systemd unit, because the package restarts tesserad. */
 import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, open, readFile, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ const unitName = 'tessera-upgrade.service';
 
 /**
  * $1: directory with the package. Waits for other package managers, keeps the administrator's configuration files, and
- * neither removes packages nor asks questions. `result` appears at the end.
+ * neither removes packages nor asks questions. Writes `result` on completion.
  */
 const installScript = `cd "$1" || exit 1
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
@@ -59,7 +59,7 @@ export function packageHost({ dataDirectory, allowsUpgrades }: PackageHostOption
           if (sizeBytes > bytesMax)
             throw new ClusterError(
               'INVALID_ARGUMENT',
-              `the package has more than ${bytesMax} bytes`,
+              `the package is larger than ${bytesMax} bytes`,
             );
           hash.update(chunk);
           await handle.writeFile(chunk);

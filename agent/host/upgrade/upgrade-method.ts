@@ -1,7 +1,7 @@
 import { UpgradeMethod } from '#proto';
 
 export interface Installation {
-  /** The running program, without symbolic links. */
+  /** The running program's path, with symbolic links resolved. */
   readonly program: string;
   /** Started by systemd. */
   readonly isService: boolean;
@@ -9,7 +9,7 @@ export interface Installation {
   readonly allowsUpgrades: boolean;
 }
 
-/** How tesserad can be upgraded, by the place it runs from. */
+/** How tesserad can be upgraded, depending on how it was installed. */
 export function upgradeMethod(installation: Installation): UpgradeMethod {
   const { program, isService, isLab, allowsUpgrades } = installation;
   if (isLab) return UpgradeMethod.LAB;

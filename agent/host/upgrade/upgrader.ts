@@ -1,4 +1,4 @@
-/** Receives a package of Tessera, checks it and installs it on this host. */
+/** Receives a Tessera package, checks it and installs it on this host. */
 import { ClusterError, compareDebianVersions, sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
 import { UpgradeMethod } from '#proto';
@@ -11,7 +11,7 @@ export interface PackageFields {
   readonly architecture: string;
 }
 
-/** The end of an installation. */
+/** The outcome of an installation. */
 export interface InstallResult {
   readonly exitCode: number;
   /** What the package manager printed. */
@@ -22,16 +22,16 @@ export interface InstallResult {
 export interface PackageHost {
   /** How this host can be upgraded. */
   method(): UpgradeMethod;
-  /** Writes the file and returns its SHA-256 digest. Rejects when `chunks` has more than `bytesMax`. */
+  /** Writes the file and returns its SHA-256 digest. Rejects when `chunks` exceeds `bytesMax`. */
   receive(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<ReceivedPackage>;
   fields(): Promise<PackageFields>;
-  /** Of the packages that this host installs. */
+  /** The package architecture of this host. */
   architecture(): Promise<string>;
-  /** An installation is running, possibly begun by an earlier process. */
+  /** An installation is running, possibly started by an earlier process. */
   isInstalling(): Promise<boolean>;
-  /** Starts the installation outside of this process, which it restarts. */
+  /** Starts the installation outside this process, which the installation restarts. */
   install(): Promise<void>;
-  /** undefined while it runs. */
+  /** undefined while the installation is running. */
   result(): Promise<InstallResult | undefined>;
   /** Deletes the received file. */
   discard(): Promise<void>;
@@ -42,12 +42,12 @@ export interface ReceivedPackage {
   readonly digest: Uint8Array;
 }
 
-/** Reports what happens; `isInstalling`: from now on the host may restart this process. */
+/** Reports progress; `isInstalling`: from now on the host may restart this process. */
 export type OnUpgradeStatus = (status: string, isInstalling: boolean) => Promise<void>;
 
 const pollMs: Ms = 250;
 const installDeadlineMs: Ms = 600_000;
-/** Lines of the package manager in an error. */
+/** Maximum lines of package manager output in an error. */
 const linesMax = 3;
 
 export class Upgrader {
@@ -56,7 +56,7 @@ export class Upgrader {
   readonly #version: string;
   #isBusy = false;
 
-  /** `version`: of this program. */
+  /** `version`: this program's version. */
   constructor(host: PackageHost, clock: Clock, version: string) {
     this.#host = host;
     this.#clock = clock;
@@ -68,7 +68,7 @@ export class Upgrader {
   }
 
   /**
-   * Normally this process is restarted before it resolves. Once the installation has begun it is not cancelled.
+   * Normally this process is restarted before the call resolves. A started installation is never cancelled.
    */
   async install(
     expected: UpgradePackage,
@@ -110,7 +110,7 @@ export class Upgrader {
     if (architecture !== own)
       throw failed(`the package is for ${architecture}, and this node is ${own}`);
     if (!expected.allowsOlder && compareDebianVersions(version, this.#version) < 0)
-      throw failed(`the package is older than version ${this.#version} of this node`);
+      throw failed(`the package is older than version ${this.#version} on this node`);
   }
 
   async #untilInstalled(): Promise<void> {
@@ -121,13 +121,13 @@ export class Upgrader {
       if (result !== undefined)
         throw failed(`the package manager reports: ${lastErrors(result.output)}`);
       if (this.#clock.monotonic() > until)
-        throw new ClusterError('DEADLINE_EXCEEDED', 'the package manager does not finish');
+        throw new ClusterError('DEADLINE_EXCEEDED', 'the package manager did not finish in time');
       await sleep(this.#clock, pollMs);
     }
   }
 }
 
-/** The errors in the output of apt-get and dpkg, else its end. */
+/** The error lines in the output of apt-get and dpkg, or else its last lines. */
 function lastErrors(output: string): string {
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   const errors = lines.filter((line) => /^(?:E:|dpkg: error)/.test(line));

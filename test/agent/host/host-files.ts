@@ -1,4 +1,4 @@
-/** Files of the agent on the host's disk. */
+/** The agent's files on the host's disk. */
 import test from 'ava';
 import { mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -55,7 +55,7 @@ test('assignments and keys stored in plain text are read, and encrypted', async 
   t.deepEqual(await keys.load(), own);
 });
 
-test('files of a newer version are refused and not changed', async (t) => {
+test('files of a newer version are rejected and not changed', async (t) => {
   const path = await directory(t);
   const newer = { code: 'NEWER_FORMAT', message: /written by a newer version of Tessera/ };
   const bytes = Buffer.from('TSSEALED\u0002...');
@@ -83,7 +83,7 @@ test('a disk error is reported with its reason', async (t) => {
   t.is(error?.code, 'RUNTIME_ERROR');
 });
 
-test('the files of a task contain its name and are removed with it', async (t) => {
+test("a task's files contain its name and are removed with it", async (t) => {
   const files = hostFiles(await directory(t), await directory(t));
   const paths = await files.prepareTask({
     taskId: 't1',
@@ -121,7 +121,7 @@ test('a named volume outlives tasks, and its name cannot contain a path', async 
     await t.throwsAsync(files.volume(name), { instanceOf: ClusterError });
 });
 
-test('other users of the host cannot read volumes and files of tasks', async (t) => {
+test('other host users cannot read volumes and task files', async (t) => {
   const path = await directory(t);
   const files = hostFiles(path, join(path, 'secrets'));
   await files.volume('data');

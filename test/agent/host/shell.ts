@@ -23,7 +23,7 @@ test('a command gets its input and returns both streams and the exit code', asyn
   });
 });
 
-test('a command without input does not read that of the next command', async (t) => {
+test("a command without input does not read the next command's input", async (t) => {
   const shell = new Shell();
   const results = await Promise.all([
     shell.run(['cat']),
@@ -76,7 +76,7 @@ function groupExists(pid: number): boolean {
   }
 }
 
-test('if the shell ends, only the current command fails', async (t) => {
+test('if the shell exits, only the current command fails', async (t) => {
   const shell = new Shell();
   await t.throwsAsync(shell.run(['sh', '-c', 'kill -9 $PPID']), { code: 'RUNTIME_ERROR' });
   t.is((await shell.run(['echo', 'again'])).stdout, 'again\n');

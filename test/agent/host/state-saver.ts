@@ -15,7 +15,7 @@ function saverOf(write: (state: number) => Promise<void>) {
   return { clock, saver, state };
 }
 
-test('a disk that hangs gets no second write meanwhile, and the latest state afterwards', async (t) => {
+test('a hung disk gets no second write, and gets the latest state once it recovers', async (t) => {
   const writes: PromiseWithResolvers<void>[] = [];
   const written: number[] = [];
   const { clock, saver, state } = saverOf(async (value) => {
@@ -35,7 +35,7 @@ test('a disk that hangs gets no second write meanwhile, and the latest state aft
   t.deepEqual(written, [1, 2]);
 });
 
-test('a change that a full disk refused is saved later', async (t) => {
+test('a change that failed on a full disk is saved later', async (t) => {
   let isFull = true;
   let saved = 0;
   const { clock, saver } = saverOf(async (value) => {

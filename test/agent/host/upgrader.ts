@@ -75,7 +75,7 @@ test('a package is installed after it is complete and verified', async (t) => {
   t.deepEqual(host.calls, ['receive', 'installing', 'install']);
 });
 
-test('a package that is damaged, of another program, another architecture or older is not installed', async (t) => {
+test('a package that is damaged, older, or for another program or architecture is not installed', async (t) => {
   const cases: readonly (readonly [
     RegExp,
     Partial<PackageFields>,
@@ -105,7 +105,7 @@ test('an older package is installed only if that is requested', async (t) => {
   t.true(host.calls.includes('install'));
 });
 
-test('errors of the package manager are reported', async (t) => {
+test('package manager errors are reported', async (t) => {
   const host = new FakePackageHost();
   const output =
     'Reading package lists...\nE: Unable to correct problems, you have held broken packages.\n';

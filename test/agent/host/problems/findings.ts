@@ -29,7 +29,7 @@ test('a missing nft is named with the package to install', (t) => {
   t.regex(problem?.remedy ?? '', /'apt install nftables' or 'dnf install nftables'/);
 });
 
-test('each absent precondition says which tasks it stops', (t) => {
+test('each missing prerequisite reports which tasks it blocks', (t) => {
   const impacts = (facts: Partial<HostFacts>, clock?: number) =>
     found(facts, clock).map(({ code, impact }) => [code, impact]);
   t.deepEqual(impacts({ missingTools: ['bridge'] }), [['bridge', OVERLAY_NETWORKS]]);
@@ -47,9 +47,9 @@ test('a disk that is full or read-only is a problem, a small one with room is no
   t.is(of({ sizeBytes: 24 << 20, availableBytes: 20 << 20 }), undefined);
 });
 
-test('the text stays the same while the clock drifts on', (t) => {
+test('the message stays the same while the clock keeps drifting', (t) => {
   const [first] = found({}, 70_000);
-  t.is(first?.what, 'the clock of this host is more than a minute ahead of that of the managers');
+  t.is(first?.what, "the clock of this host is more than a minute ahead of the managers' clock");
   t.deepEqual(found({}, 90_000), [first]);
 });
 

@@ -33,7 +33,7 @@ test('without nft a host has no networks and reports which package to install', 
   t.regex(monitor.networkProblem(true), /'nft' is not installed/);
 });
 
-test('without VXLAN the bridge of the node still works', async (t) => {
+test("without VXLAN the node's bridge still works", async (t) => {
   const monitor = await startedMonitor({ hasVxlan: false });
   t.is(monitor.networkProblem(false), '');
   t.not(monitor.networkProblem(true), '');

@@ -44,12 +44,12 @@ test('pressure begins at one threshold and ends above a higher one, a minute lat
   t.deepEqual(checked([short, ...times(7, {})]), [...times(6, 'MEMORY'), '', '']);
 });
 
-test('a node that alternates between short and enough stays under pressure', (t) => {
+test('a node that alternates between low and sufficient resources stays under pressure', (t) => {
   const loads = times(10, [{ diskGib: 4 }, { diskGib: 50 }]).flat();
   t.deepEqual(new Set(checked(loads)), new Set(['DISK']));
 });
 
-test('each resource counts: memory that processes wait for, disk space, processes', (t) => {
+test('each resource can cause pressure: memory stalls, disk space, processes', (t) => {
   t.deepEqual(checked([{ memoryStallPercent: 30 }]), ['MEMORY']);
   t.deepEqual(checked([{ diskGib: 4 }]), ['DISK']);
   t.deepEqual(checked([{ processes: 9_500 }]), ['PROCESSES']);
