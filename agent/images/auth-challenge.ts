@@ -32,7 +32,7 @@ export function parseChallenge(header: string): Challenge | undefined {
 }
 
 /**
- * The URL to request a token from, with the challenge's own scope or `scope`, without one if both are
+ * The URL to request a token from. Uses the challenge's scope, else `scope`, and omits it if both are
  * empty. Undefined when the realm is not an http(s) address.
  */
 export function tokenUrl(

@@ -10,11 +10,11 @@ import { retrying } from './retrying.ts';
 import type { BlobPeers } from './sharing/blob-supply.ts';
 import type { Downloads } from './sharing/downloads.ts';
 
-/** Concurrent downloads of layers per image. */
-const layerWidth = 3;
+/** Concurrent layer downloads per image. */
+const layerDownloadsMax = 3;
 /** Attempts per blob, including the first. */
 const blobTriesMax = 5;
-/** Larger images are refused. */
+/** Larger images are rejected. */
 const imageBytesMax = 128 * 2 ** 30;
 
 export interface BlobDownloaderOptions {
@@ -36,7 +36,7 @@ export interface WantedImage {
   readonly reference: ImageReference;
   readonly target: BlobDescriptor;
   readonly manifest: Manifest;
-  /** The manifest, and the index above it. */
+  /** The manifest, and the index that refers to it. */
   readonly documents: readonly ImageDocument[];
   /** The blob's bytes from `offset` on, from the registry. */
   readonly download: (
@@ -71,7 +71,7 @@ export class BlobDownloader {
     // The first failure aborts the other downloads.
     const ended = new AbortController();
     const both = { ...call, signal: AbortSignal.any([call.signal, ended.signal]) };
-    await mapBounded(parts, layerWidth, async (part) => {
+    await mapBounded(parts, layerDownloadsMax, async (part) => {
       try {
         await this.#blob(image, part, meter, both);
       } catch (error) {
@@ -124,7 +124,7 @@ export class BlobDownloader {
     const { signal } = call;
     const write = { ref, expected: part.digest, sizeBytes: part.size, labels: {} };
     const supply = peers.supply(part.digest, image.target.digest);
-    /** Where the first attempt begins. */
+    /** The offset at which the first attempt starts. */
     let firstOffset: number | undefined;
     const attempt = () =>
       blobs.write(
@@ -145,7 +145,7 @@ export class BlobDownloader {
         break;
       } catch (error) {
         signal.throwIfAborted();
-        // What an earlier pull left, maybe damaged by a power cut, is removed now.
+        // The partial data of an earlier pull, possibly damaged by a power cut, has been removed: retry from the start.
         const wasResumed = (firstOffset ?? 0) > 0 && hasCode(error, 'IMAGE_INVALID');
         if (wasResumed) firstOffset = 0;
         else if (!supply.mayRetry(error)) throw error;
@@ -173,7 +173,7 @@ async function* bounded(
     if (left < 0)
       throw new ClusterError(
         'IMAGE_INVALID',
-        `blob ${part.digest} is larger than the ${part.size} bytes of its manifest`,
+        `blob ${part.digest} is larger than the ${part.size} bytes stated in its manifest`,
       );
     yield piece;
   }

@@ -16,7 +16,7 @@ import { alreadyExists, isNotFound } from '../runtime/containerd/connection-io.t
 import { storingFailed } from './host-fault.ts';
 import { retryCleanup } from './retry-cleanup.ts';
 
-/** Bytes sent in one message; containerd answers each. */
+/** Bytes sent in one message; containerd acknowledges each. */
 const chunkBytes = 256 << 10;
 
 export class BlobStore implements BlobSink {
@@ -63,7 +63,7 @@ export class BlobStore implements BlobSink {
   }
 
   /**
-   * Stores a blob; an existing one only gets the labels and the lease of the call. IMAGE_INVALID if the bytes do not match
+   * Stores a blob; an existing one only gets the labels and the call's lease. IMAGE_INVALID if the bytes do not match
    * the expected digest or size.
    */
   async write(write: BlobWrite, source: BlobSource, call: BlobCall): Promise<StoredBlob> {
@@ -85,7 +85,7 @@ export class BlobStore implements BlobSink {
     }
   }
 
-  /** The lease has ended; `isDropped`: unfinished writes under it are removed. */
+  /** Call when a lease ends. `isDropped`: also remove its unfinished writes. */
   async leaseEnded(lease: string, isDropped: boolean): Promise<void> {
     const refs = this.#unfinished.get(lease) ?? [];
     this.#unfinished.delete(lease);
@@ -106,7 +106,7 @@ export class BlobStore implements BlobSink {
       if (!alreadyExists(error)) throw error;
       // Its digest is known only now. A write that expects it adds the existing blob to the lease.
       const expected = `sha256:${hash.digest('hex')}`;
-      return await this.#writeExpected({ ...write, expected }, removedMeanwhile, call);
+      return await this.#writeExpected({ ...write, expected }, removedDuringLoad, call);
     }
   }
 
@@ -185,7 +185,7 @@ export class BlobStore implements BlobSink {
 }
 
 /** The store had the blob at first, so its bytes were skipped, but now it is missing. */
-function removedMeanwhile(): never {
+function removedDuringLoad(): never {
   throw new ClusterError('UNAVAILABLE', 'a layer was removed during the load: try again');
 }
 

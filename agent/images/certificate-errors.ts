@@ -1,4 +1,4 @@
-/** Errors for rejected certificates of registries and stores, with what to do about them. Pure. */
+/** Errors for rejected registry and object store certificates, with remedies. Pure. */
 import { ClusterError, messageOf } from '#lib';
 
 const unknownAuthority = [
@@ -16,7 +16,7 @@ const plain = (text: string): string =>
   text.replace(/; if the root CA is installed locally.*$/s, '');
 
 export interface RejectedCertificate {
-  /** As in "has an expired certificate". */
+  /** E.g. "has an expired certificate". */
   readonly what: string;
   readonly remedy: string;
 }

@@ -1,4 +1,4 @@
-/** The names of unpacked layers: a layer on top of those below it (OCI image spec, "ChainID"). */
+/** Names of unpacked layers; each identifies a layer together with those below it (OCI image spec, "ChainID"). */
 import { createHash } from 'node:crypto';
 
 const sha256 = (text: string): string =>

@@ -1,7 +1,7 @@
 import { deferred } from '#lib';
 import type { RegistryAuth, RegistryLogin } from '#proto';
 
-/** Registry credentials of the cluster, as last sent by the managers. In memory only; unknown before the first session. */
+/** The cluster's registry credentials, as last sent by the managers. In memory only; unknown before the first session. */
 export class ClusterLogins {
   readonly #first = deferred<void>();
   #byRegistry: ReadonlyMap<string, RegistryAuth> | undefined;

@@ -1,8 +1,8 @@
-/** Tells apart whether the host or the image is the cause when containerd fails to store an image. Pure. */
+/** Determines whether the host or the image is at fault when containerd fails to store an image. Pure. */
 import { ClusterError, messageOf } from '#lib';
 import type { ErrorCode } from '#lib';
 
-/** Error texts of the kernel. */
+/** Kernel error messages. */
 const hostFaults =
   /no space left on device|disk quota exceeded|read-only file system|input\/output error|too many open files|cannot allocate memory/i;
 const callFaults = new Set<ErrorCode>([

@@ -1,4 +1,4 @@
-/** HTTP client for registries: idle time-out, certificate authorities per registry, proxies, and redirects that do not leak credentials. */
+/** HTTP client for registries: idle time-out, per-registry CAs, proxies, and redirects that do not leak credentials. */
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { SecureContext } from 'node:tls';
 import { messageOf } from '#lib';
@@ -26,9 +26,9 @@ export interface HttpResponse {
 }
 
 /** A connection without traffic for this long is closed. */
-const silenceMsMax = 30_000;
+const idleTimeoutMs = 30_000;
 const redirectsMax = 5;
-/** Connections to one registry. */
+/** Maximum connections per registry. */
 const socketsMax = 8;
 
 /** The connections of one pull; `close` closes them. */
@@ -91,8 +91,8 @@ export class HttpClient {
     const onAbort = (): void => aborted.reject(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });
     const answered = new Promise<IncomingMessage>((resolve, reject) => {
-      sent.setTimeout(silenceMsMax, () =>
-        sent.destroy(new Error(`no data for ${silenceMsMax / 1_000} s`)),
+      sent.setTimeout(idleTimeoutMs, () =>
+        sent.destroy(new Error(`no data for ${idleTimeoutMs / 1_000} s`)),
       );
       sent.once('response', resolve);
       sent.once('error', (error) => reject(this.#named(error, request.url)));
@@ -115,7 +115,7 @@ export class HttpClient {
     });
   }
 
-  /** With a proxy, a failed connection is one to the proxy: its error names it. */
+  /** With a proxy, a connection failure means the proxy is unreachable, so the error names the proxy. */
   #named(error: Error & { readonly syscall?: string }, url: URL): Error {
     const proxy = proxyFor(this.#proxy, url);
     const isLost =
@@ -129,8 +129,8 @@ export class HttpClient {
     const key = `${url.protocol} ${proxy ?? ''}`;
     const known = this.#agents.get(key);
     if (known !== undefined) return known;
-    // The time-out also ends a connection to a proxy that does not answer.
-    const options = { keepAlive: true, maxSockets: socketsMax, timeout: silenceMsMax };
+    // The time-out also covers connecting to an unresponsive proxy.
+    const options = { keepAlive: true, maxSockets: socketsMax, timeout: idleTimeoutMs };
     const agent =
       url.protocol === 'https:'
         ? new https.Agent({ ...options, proxyEnv: { HTTPS_PROXY: proxy } })

@@ -50,7 +50,7 @@ export class ImagePruner {
     );
   }
 
-  /** Use of the disk with unpacked images, 0 to 100; 0 if it is not known. */
+  /** Usage of the disk that holds unpacked images, 0 to 100; 0 if unknown. */
   async diskPercent(signal: AbortSignal): Promise<number> {
     try {
       this.#root ??= await this.#findRoot(signal);
@@ -59,7 +59,7 @@ export class ImagePruner {
       const used = blocks - bfree;
       return used + bavail === 0 ? 0 : Math.ceil((100 * used) / (used + bavail));
     } catch (error) {
-      this.#options.log.debug('reading the disk use of images failed', { err: messageOf(error) });
+      this.#options.log.debug('reading image disk usage failed', { err: messageOf(error) });
       return 0;
     }
   }

@@ -1,5 +1,5 @@
 /**
- * Image names in containerd. Beside its tags every image has a name by digest (host/path@sha256:...), so that it is kept
+ * Image names in containerd. Besides its tags, every image has a digest name (host/path@sha256:...), so that it is kept
  * when a tag moves to another image: services may still run it.
  */
 import { ContainersService, FieldMask, Image, ImagesService } from '#proto/containerd';
@@ -14,9 +14,9 @@ import type { BlobDescriptor } from '#lib/images-io';
 /** When an archive last set the name, ms. */
 const loadedLabel = 'tessera.loaded-at-ms';
 
-/** When a container last used the image, ms; on its name by digest. */
+/** When a container last used the image, ms; set on its digest name. */
 const usedLabel = 'tessera.used-at-ms';
-/** The time of use is updated at most this often. */
+/** The last-used time is updated at most this often. */
 const usedPrecisionMs: Ms = 3600_000;
 
 export const loadedAtMs = (image: Image): Ms => Number(image.labels[loadedLabel] ?? 0);
@@ -31,7 +31,7 @@ export class ImageRecords {
     this.#containerd = containerd;
   }
 
-  /** `name` in full; undefined if it does not exist. */
+  /** `name` must be fully qualified; undefined if it does not exist. */
   async get(name: string, signal: AbortSignal): Promise<Image | undefined> {
     try {
       return (await this.#containerd.call(ImagesService.get, { name }, { signal })).image;
@@ -61,7 +61,7 @@ export class ImageRecords {
     const labels = atMs === 0 ? {} : { [loadedLabel]: String(atMs) };
     if (!isDigestName(name)) {
       const old = (await this.get(name, signal))?.target;
-      // An older version may not have created its name by digest.
+      // An older version may not have created its digest name.
       if (old !== undefined && old.digest !== target.digest)
         await this.#write(nameByDigest(name, old.digest), old, {}, ['target'], signal);
       const own = nameByDigest(name, target.digest);
@@ -70,7 +70,7 @@ export class ImageRecords {
     await this.#write(name, target, labels, ['target', 'labels'], signal);
   }
 
-  /** Containers use these images now; `names` in full. */
+  /** Records that containers are using these images. `names` must be fully qualified. */
   async markUsed(names: ReadonlySet<string>, nowMs: Ms, signal: AbortSignal): Promise<void> {
     const all = await this.list(signal);
     const used = new Set(
@@ -98,7 +98,7 @@ export class ImageRecords {
   }
 
   /**
-   * Removes the name, and the image itself with its last tag. NOT_FOUND; IN_USE if a container uses the image, unless
+   * Removes the name, and the image itself if that was its last tag. NOT_FOUND; IN_USE if a container uses the image, unless
    * `isForced`.
    */
   async remove(name: string, isForced: boolean, signal: AbortSignal): Promise<void> {

@@ -27,7 +27,7 @@ export class ImageResolver {
     this.#images = images;
   }
 
-  /** Errors as `Images.pull`; the signal's reason when it is aborted. */
+  /** Fails like `Images.pull`, or with the signal's reason when it is aborted. */
   async resolve(
     name: string,
     auth: RegistryAuth | undefined,

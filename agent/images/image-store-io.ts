@@ -38,7 +38,7 @@ const snapshotRef = `containerd.io/gc.ref.snapshot.${snapshotter}`;
 /** A complete image on this host, ready to create containers from. */
 export interface ResolvedImage {
   readonly name: string;
-  /** Of the index or manifest that the name refers to. */
+  /** Digest of the index or manifest that the name refers to. */
   readonly digest: string;
   readonly config: ImageConfig;
   /** Name of the committed snapshot with its root file system. */
@@ -103,7 +103,7 @@ export class ImageStore {
     if (chain.length !== manifest.layers.length)
       throw new ClusterError(
         'IMAGE_INVALID',
-        `image ${name}: config and manifest differ in layers`,
+        `image ${name}: config and manifest list different numbers of layers`,
       );
     const children = [manifest.config, ...manifest.layers];
     await this.blobs.label(
@@ -199,7 +199,7 @@ export class ImageStore {
       );
     } catch (error) {
       await containerd.call(SnapshotsService.remove, { snapshotter, key }).catch(() => undefined);
-      // Created meanwhile for another image with the same layer.
+      // Another image with the same layer may have created it in the meantime.
       if (!alreadyExists(error)) throw error;
     }
   }

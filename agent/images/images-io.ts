@@ -43,7 +43,7 @@ export interface ImageFetcher {
   ): Promise<FetchedImage>;
   /** Gets missing layers of an image from other nodes; its manifests are in the store. */
   complete(image: ArchiveImage, call: BlobCall): Promise<void>;
-  /** The current digest of the tag in its registry. Errors as `Images.pull`. */
+  /** The current digest of the tag in its registry. Fails like `Images.pull`. */
   resolve(
     reference: ImageReference,
     auth: RegistryAuth | undefined,
@@ -63,7 +63,7 @@ export interface ContainerdImagesOptions {
 
 /** Look-ups are cached for this long, so that thirty containers of one image need only one. */
 const rememberMs = 2_000;
-/** Cached look-ups. */
+/** Maximum number of cached look-ups. */
 const rememberedMax = 256;
 
 interface Pull {
@@ -123,7 +123,7 @@ export class ContainerdImages implements Images {
     return await image;
   }
 
-  /** Clears the cache after images changed in another way. */
+  /** Clears the cache; call it after images were changed by other means. */
   forget(): void {
     this.#remembered.clear();
     this.#byTarget.clear();
@@ -322,7 +322,7 @@ export class ContainerdImages implements Images {
     return image;
   }
 
-  /** As if the archive had been loaded here: other nodes may lose the tag. A later image keeps it. */
+  /** Sets the tag as if the archive had been loaded here, since other nodes may lose it. A newer image keeps the tag. */
   async #tagLoaded(
     reference: ImageReference,
     target: BlobDescriptor,

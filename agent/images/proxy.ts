@@ -17,13 +17,13 @@ export const noProxy: ProxySettings = { http: '', https: '', except: '' };
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-/** The upper-case variable wins if both are set, as in Docker. */
+/** The upper-case variable takes precedence if both are set, as in Docker. */
 export function proxyFromEnvironment(env: Env): ProxySettings {
   const either = (name: string): string => env[name] || env[name.toLowerCase()] || '';
   return { http: either('HTTP_PROXY'), https: either('HTTPS_PROXY'), except: either('NO_PROXY') };
 }
 
-/** Why the address of a proxy is invalid, without its password; undefined if it is valid. */
+/** Why a proxy address is invalid, without its password; undefined if it is valid. */
 export function proxyError(text: string): string | undefined {
   if (text === '' || parseProxy(text) !== undefined) return undefined;
   return 'the proxy is not http://HOST:PORT or https://HOST:PORT';
@@ -49,7 +49,7 @@ export function proxyFor(settings: ProxySettings, url: URL): URL | undefined {
   );
 }
 
-/** The host of a URL without the brackets of IPv6. */
+/** The host of a URL without IPv6 brackets. */
 const bare = (host: string): string => host.replace(/^\[|\]$/g, '').toLowerCase();
 
 function isExcepted(list: string, url: URL): boolean {

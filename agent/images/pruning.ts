@@ -1,10 +1,10 @@
-/** Which images of a node may be removed, and how much disk space that frees. Pure. */
+/** Which of a node's images may be removed, and how much disk space that frees. Pure. */
 import type { Ms } from '#lib';
 
-/** One image of the node, with all its names. */
+/** An image on the node, with all its names. */
 export interface StoredImage {
   readonly digest: string;
-  /** In full: host/path:tag, host/path@digest. */
+  /** Fully qualified: host/path:tag, host/path@digest. */
   readonly names: readonly string[];
   /** When it was last pulled or loaded, ms. */
   readonly arrivedAtMs: Ms;
@@ -12,15 +12,15 @@ export interface StoredImage {
   readonly loadedAtMs: Ms;
   /** When a container last used it; 0 = never. */
   readonly usedAtMs: Ms;
-  /** A container or a task of this node uses it, or is going to. */
+  /** A container or task on this node uses it, or is about to. */
   readonly isInUse: boolean;
 }
 
 export interface PruneRule {
   readonly nowMs: Ms;
-  /** Images in the current or previous spec of a service: digests, or full names if they have none. */
+  /** Images in a service's current or previous spec: digests, or full names if they have none. */
   readonly needed: ReadonlySet<string>;
-  /** Also images that still have a tag. */
+  /** Also remove images that still have a tag. */
   readonly isAll: boolean;
   /** Only images that arrived and were last used before this; 0 = all. */
   readonly untilMs: Ms;
@@ -28,7 +28,7 @@ export interface PruneRule {
   readonly isUntilRequested: boolean;
 }
 
-/** An image from an archive cannot be pulled again: it is kept this long for its first container. */
+/** An image from an archive cannot be pulled again: it is kept this long while no container has used it yet. */
 export const unusedLoadLifeMs: Ms = 7 * 24 * 3600_000;
 
 const lastUse = ({ arrivedAtMs, loadedAtMs, usedAtMs }: StoredImage): Ms =>
@@ -44,7 +44,7 @@ function mayRemove(image: StoredImage, rule: PruneRule): boolean {
   return loadedAtMs === 0 || usedAtMs > 0 || rule.nowMs - loadedAtMs >= unusedLoadLifeMs;
 }
 
-/** Unused images, the least recently used first. */
+/** Unused images, least recently used first. */
 export function prunable<T extends StoredImage>(
   images: readonly T[],
   rule: PruneRule,

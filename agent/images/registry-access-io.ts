@@ -26,7 +26,7 @@ export interface Candidate {
   readonly isLast: boolean;
 }
 
-/** After the agent was started, how long a refused pull waits for the cluster's credentials from the managers. */
+/** How long, after the agent starts, a denied pull waits for the managers to send the cluster's credentials. */
 const loginsDeadlineMs: Ms = 15_000;
 
 export class RegistryAccess implements Registries {
@@ -63,15 +63,15 @@ export class RegistryAccess implements Registries {
   }
 
   /**
-   * Runs `work` with each candidate until one succeeds: mirrors first, then the registry itself. While access is refused,
-   * each is tried with the cluster's credentials for it and then without any, the registry first with `auth`. Rejects
-   * with the error of the registry itself: REGISTRY_UNAUTHORIZED, REGISTRY_UNAVAILABLE, or an error of `work`.
+   * Runs `work` with each candidate until one succeeds: mirrors first, then the registry itself. While access is denied,
+   * each is tried with the cluster's credentials for it and then anonymously; the registry itself is first tried with `auth`.
+   * Rejects with the registry's own error: REGISTRY_UNAUTHORIZED, REGISTRY_UNAVAILABLE, or an error from `work`.
    */
   async first<T>(
     reference: ImageReference,
     auth: RegistryAuth | undefined,
     signal: AbortSignal,
-    work: (way: Candidate) => Promise<T>,
+    work: (candidate: Candidate) => Promise<T>,
   ): Promise<T> {
     const { config, log } = this.#options;
     return await this.#withClients(async (http) => {
@@ -83,7 +83,7 @@ export class RegistryAccess implements Registries {
         const ask = async (as: RegistryAuth | undefined): Promise<T> =>
           await work({ client: this.#client(endpoint, reference.path, as, http), isLast });
         try {
-          // A mirror gets its own credentials, never those of the registry that it mirrors.
+          // A mirror gets its own credentials, never the upstream registry's.
           const given = isOwn ? auth : undefined;
           return await this.#withEachLogin(endpoint.host, given, signal, ask);
         } catch (error) {
@@ -97,7 +97,7 @@ export class RegistryAccess implements Registries {
     });
   }
 
-  /** Rejects with the first refusal, which is about the credentials that should have worked. */
+  /** Rejects with the first denial, which concerns the credentials that should have worked. */
   async #withEachLogin<T>(
     registry: string,
     auth: RegistryAuth | undefined,
@@ -114,7 +114,7 @@ export class RegistryAccess implements Registries {
           throw login === undefined ? (refusal ?? error) : error;
         refusal ??= error;
         if (login !== undefined)
-          this.#options.log.warn('registry refused credentials', { registry, of });
+          this.#options.log.warn('registry rejected credentials', { registry, of });
       }
     }
     throw refusal;
@@ -132,7 +132,7 @@ export class RegistryAccess implements Registries {
     yield { of: 'anonymous', login: undefined };
     if (!isEarly) return;
     const { clock } = this.#options;
-    const what = 'waiting for the registry credentials of the cluster';
+    const what = "waiting for the cluster's registry credentials";
     await withDeadline(clock, loginsDeadlineMs, what, this.#logins.known).catch(() => undefined);
     signal.throwIfAborted();
     const later = this.#logins.of(registry);
@@ -159,7 +159,7 @@ export class RegistryAccess implements Registries {
   }
 }
 
-/** The more informative error: that of the registry itself, and of its two addresses the one that answered. */
+/** Picks the more informative error: the registry's over a mirror's, and of its two addresses the one that responded. */
 function moreInformative(known: unknown, error: unknown, isOwn: boolean): unknown {
   const isBetter = !(known instanceof ClusterError) || (isOwn && error instanceof ClusterError);
   return isBetter ? error : known;

@@ -12,7 +12,7 @@ import { authorizationFor } from './registry-tokens-io.ts';
 
 export interface RegistryClientOptions {
   readonly endpoint: RegistryEndpoint;
-  /** As in the image's name, without host and tag. */
+  /** The repository path from the image name, without host and tag. */
   readonly path: string;
   readonly auth: RegistryAuth | undefined;
   readonly http: HttpClient;
@@ -84,7 +84,7 @@ export class RegistryClient {
       response.discard();
       throw new ClusterError(
         'IMAGE_INVALID',
-        `registry ${this.host} has a manifest of ${this.#options.path} but not its blob ${digest}`,
+        `registry ${this.host} has a manifest for ${this.#options.path} but not its blob ${digest}`,
       );
     }
     // `offset` is the end of the blob: it is complete.

@@ -1,8 +1,8 @@
 /**
- * Configuration of each registry: address, trust, mirrors. Read for each pull, so that changes
+ * Per-registry configuration: address, trust, mirrors. Read on every pull, so that changes
  * need no restart. In `<folder>/HOST[:PORT]/` of each certificate folder:
  *
- * - `*.crt`, `*.pem`: authorities that are trusted for this registry, besides the host's;
+ * - `*.crt`, `*.pem`: CAs trusted for this registry, in addition to the host's;
  * - `registry.yaml`: `insecure: true` (certificate not verified, or plain HTTP), `mirrors: [HOST, ...]`.
  */
 import { readdir, readFile } from 'node:fs/promises';
@@ -35,7 +35,7 @@ export interface RegistryEndpoint {
 interface Settings {
   /** PEM. */
   readonly authorities: readonly string[];
-  /** A file for authorities exists, even an empty one: certificates are verified. */
+  /** A CA file exists, even an empty one: certificates are verified. */
   readonly hasAuthorities: boolean;
   readonly insecure: boolean;
   readonly mirrors: readonly string[];

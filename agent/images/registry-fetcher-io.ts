@@ -35,7 +35,7 @@ import { retrying } from './retrying.ts';
 export interface RegistryFetcherOptions extends BlobDownloaderOptions {
   readonly access: RegistryAccess;
   readonly platform: Platform;
-  /** Reads a small blob of the content store. */
+  /** Reads a small blob from the content store. */
   readonly readBlob: BlobStore['read'];
 }
 
@@ -75,10 +75,10 @@ export class RegistryFetcher implements ImageFetcher {
     onProgress({ status: 'resolving', bytesDone: 0, bytesTotal: 0 });
     const loaded = await this.#fetchLoaded(reference, onProgress, call);
     if (loaded !== undefined) return loaded;
-    return await this.#options.access.first(reference, auth, call.signal, async (way) => {
+    return await this.#options.access.first(reference, auth, call.signal, async (candidate) => {
       onProgress({ status: 'resolving', bytesDone: 0, bytesTotal: 0 });
-      const { client } = way;
-      const tries = way.isLast ? documentTriesMax : 1;
+      const { client } = candidate;
+      const tries = candidate.isLast ? documentTriesMax : 1;
       const found = await this.#manifests(reference, (wanted) =>
         this.#document(client, reference, wanted, tries, call.signal),
       );
@@ -108,15 +108,15 @@ export class RegistryFetcher implements ImageFetcher {
         return { bytes, digest, mediaType: target.mediaType };
       });
     } catch (error) {
-      // The archive has no image for this platform: the store explains it.
+      // The archive has no image for this platform: the image store reports that.
       if (isNotFound(error)) return;
       throw error;
     }
-    const download = noOther;
+    const download = noFallback;
     await this.#downloader.fetchAll({ ...found, reference, download }, () => undefined, call);
   }
 
-  /** An image that another node has from an archive: it may be in no registry. Undefined if there is none. */
+  /** Fetches an image that another node loaded from an archive and that may be in no registry. Undefined if there is none. */
   async #fetchLoaded(
     reference: ImageReference,
     onProgress: (event: ImageProgressEvent) => void,
@@ -130,21 +130,24 @@ export class RegistryFetcher implements ImageFetcher {
         const supply = this.#options.peers.supply(wanted, reference.digest, true);
         for (;;)
           try {
-            const document = await collect(supply.read(0, call.signal, noOther), wanted);
+            const document = await collect(supply.read(0, call.signal, noFallback), wanted);
             loadedAtMs = supply.loadedAtMs;
             return document;
           } catch (error) {
             if (!supply.mayRetry(error)) throw error;
           }
       });
-      const download = noOther;
+      const download = noFallback;
       await this.#downloader.fetchAll({ ...found, reference, download }, onProgress, call);
       return { target: found.target, loadedAtMs };
     } catch (error) {
       call.signal.throwIfAborted();
       if (error instanceof NoNode && loadedAtMs === 0) return undefined;
       const image = formatReference(reference);
-      log.warn('no node delivers the image, asking its registry', { image, err: messageOf(error) });
+      log.warn('no node could send the image, trying its registry', {
+        image,
+        err: messageOf(error),
+      });
       return undefined;
     }
   }
@@ -196,8 +199,11 @@ export class RegistryFetcher implements ImageFetcher {
 
 class NoNode extends ClusterError {}
 
-function noOther(): never {
-  throw new NoNode('UNAVAILABLE', 'no node has a part of the image any more: try again');
+function noFallback(): never {
+  throw new NoNode(
+    'UNAVAILABLE',
+    'part of the image is no longer available on any node: try again',
+  );
 }
 
 /** A manifest or index from another node. */
@@ -211,7 +217,10 @@ async function collect(source: AsyncIterable<Uint8Array>, wanted: string): Promi
   }
   const bytes = Buffer.concat(parts);
   if (digestOf(bytes) !== wanted)
-    throw new ClusterError('IMAGE_INVALID', `a node returned something else than ${wanted}`);
+    throw new ClusterError(
+      'IMAGE_INVALID',
+      `a node returned content that does not match ${wanted}`,
+    );
   const { kind } = parseTarget(bytes, wanted);
   return { bytes, digest: wanted, mediaType: mediaTypes[kind] };
 }

@@ -6,7 +6,7 @@ import { tokenUrl } from './auth-challenge.ts';
 import type { Challenge } from './auth-challenge.ts';
 import type { HttpResponse } from './http-io.ts';
 
-/** Requests to the token server of a registry. They return 200, or 400, 401, 403 for a refusal; anything else is thrown. */
+/** Requests to a registry's token server. They return 200, or 400, 401 or 403 if denied; any other status throws. */
 export interface TokenCall {
   /** HOST[:PORT] of the registry, for errors. */
   readonly registry: string;
@@ -30,7 +30,7 @@ export function basicOf(auth: RegistryAuth | undefined): string {
 }
 
 /**
- * `scope`: as in `repository:team/web:pull`; empty = only authenticate. Undefined if the credentials are refused.
+ * `scope`: e.g. `repository:team/web:pull`; empty = only authenticate. Undefined if the credentials are rejected.
  * REGISTRY_UNAVAILABLE if the token server is invalid.
  */
 export async function authorizationFor(
@@ -66,7 +66,7 @@ export async function authorizationFor(
   return `Bearer ${token}`;
 }
 
-/** An identity token is a refresh token of OAuth2 (RFC 6749, section 6). */
+/** An identity token is an OAuth2 refresh token (RFC 6749, section 6). */
 function refreshForm({ searchParams }: URL, identityToken: string): URLSearchParams {
   const form = new URLSearchParams(searchParams);
   form.set('grant_type', 'refresh_token');

@@ -1,7 +1,7 @@
 import { hasCode, sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
 
-/** Together 10 s: closing a large file on a slow or full disk takes seconds. */
+/** 10 s in total: closing a large file on a slow or full disk takes seconds. */
 const triesMax = 10;
 const firstRetryMs: Ms = 20;
 

@@ -9,11 +9,11 @@ export interface RetryOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** How long to wait at least before another attempt, ms; undefined = the error is final. */
+  /** Minimum wait before another attempt, ms; undefined = the error is final. */
   readonly delayAfter: (error: unknown) => Ms | undefined;
 }
 
-/** Repeats `work` after temporary failures, up to `triesMax` attempts. */
+/** Retries `work` after temporary failures, up to `triesMax` attempts. */
 export async function retrying<T>(
   { clock, random, log, delayAfter }: RetryOptions,
   triesMax: number,

@@ -1,5 +1,5 @@
 /**
- * Trusted certificate authorities: those of Node, of the host, and of a single registry. Files are read again when they
+ * Trusted certificate authorities: Node's, the host's, and a single registry's. Files are read again when they
  * have changed, so that a new authority needs no restart.
  */
 import { createHash, X509Certificate } from 'node:crypto';
@@ -25,11 +25,11 @@ const hostStore: HostStore = {
   folders: ['/etc/ssl/certs'],
 };
 
-/** Node's own and those of NODE_EXTRA_CA_CERTS; read before the default is set below. */
+/** Node's built-in CAs plus NODE_EXTRA_CA_CERTS; read before the default is set below. */
 const nodeAuthorities: readonly string[] = getCACertificates('default');
-/** Larger files of the host's store are ignored. */
+/** Larger files in the host's store are ignored. */
 const fileBytesMax = 16 << 20;
-/** Cached contexts: creating one takes some 50 ms. */
+/** Cached contexts: creating one takes about 50 ms. */
 const contextsMax = 16;
 const pemPattern =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g;
@@ -38,7 +38,7 @@ const pemPattern =
 export function certificatesOf(path: string, bytes: Uint8Array): readonly string[] {
   const text = Buffer.from(bytes).toString('latin1');
   const blocks: readonly (string | Uint8Array)[] = text.match(pemPattern) ?? [];
-  // For example a key beside its certificate.
+  // For example a key next to its certificate.
   if (blocks.length === 0 && text.includes('-----BEGIN ')) return [];
   try {
     return (blocks.length === 0 ? [bytes] : blocks).map((one) =>
@@ -63,7 +63,7 @@ export class TrustStore {
     this.#store = store;
   }
 
-  /** Trusts the host's authorities and `own`, PEM. */
+  /** Trusts the host's authorities and `own` (PEM). */
   async context(own: readonly string[]): Promise<SecureContext> {
     await this.#readHost();
     const key = createHash('sha256').update(own.join('\n')).digest('hex');
@@ -80,7 +80,7 @@ export class TrustStore {
 
   async #readHost(): Promise<void> {
     const { files, folders } = this.#store;
-    const found = await Promise.all([...files, ...folders].map(markOf));
+    const found = await Promise.all([...files, ...folders].map(fingerprintOf));
     const version = found.join();
     if (version === this.#version) return;
     const file = files.find((_, index) => found[index] !== '');
@@ -96,21 +96,21 @@ export class TrustStore {
       for (const pem of await certificatesIn(path)) known.set(withoutSpace(pem), pem);
     this.#host = [...known.values()];
     this.#contexts.clear();
-    // For a proxy with TLS Node uses its default, not the context of the request.
+    // For a TLS proxy, Node uses its default CAs, not the request's context.
     setDefaultCACertificates(this.#host);
     this.#version = version;
   }
 }
 
-/** Changes with the file or folder; empty if it does not exist. */
-async function markOf(path: string): Promise<string> {
+/** A fingerprint that changes with the file or folder; empty if it does not exist. */
+async function fingerprintOf(path: string): Promise<string> {
   const found = await stat(path).catch(() => undefined);
   return found === undefined ? '' : `${found.ino}:${found.size}:${found.mtimeMs}`;
 }
 
 const withoutSpace = (pem: string): string => pem.replaceAll(/\s/g, '');
 
-/** An unreadable file of the host is ignored, so that it does not block access to all registries. */
+/** An unreadable host file is ignored, so that it does not block access to all registries. */
 async function certificatesIn(path: string): Promise<readonly string[]> {
   try {
     if ((await stat(path)).size > fileBytesMax) return [];

@@ -1,4 +1,4 @@
-/** Sends blobs of images to other nodes, also those that this node is still downloading. */
+/** Sends image blobs to other nodes, including blobs that this node is still downloading. */
 import type { FileHandle } from 'node:fs/promises';
 import { ClusterError, mapBounded, sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
@@ -15,9 +15,9 @@ import type { Download, Downloads } from './downloads.ts';
 
 /** Bytes per message. */
 const pieceBytes = 256 << 10;
-/** How often to look for more of an unfinished blob. */
+/** How often to poll for more data of an unfinished blob. */
 const pollMs: Ms = 20;
-/** How often to tell the other node that this one waits itself. */
+/** How often to notify the other node that this one is itself waiting for data. */
 const waitingPeriodMs: Ms = 1_000;
 const manifestLabel = 'containerd.io/gc.ref.content.';
 
@@ -42,7 +42,7 @@ export class BlobServer {
     const { digest, imageDigest, offset } = SendBlob.decode(request);
     const over = new AbortController();
     const both = AbortSignal.any([signal, over.signal]);
-    // The other node sends nothing: this ends when it needs no more.
+    // The other node sends no data; its side of the stream ends when it needs no more.
     const left = (async () => {
       for await (const _ of stream.incoming);
     })();
@@ -59,7 +59,7 @@ export class BlobServer {
       }
   }
 
-  /** Those that are in the store. */
+  /** Returns the digests that are in the store. */
   async find(digests: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const found = await mapBounded(digests, 8, (digest) => this.#info(digest, signal));
     return digests.filter((_, i) => found[i] !== undefined);
@@ -80,15 +80,18 @@ export class BlobServer {
     if (info === undefined) throw notFound(digest);
     const isManifest = Object.keys(info.labels).some((label) => label.startsWith(manifestLabel));
     if (!isManifest) return info.size;
-    // Who may have an image from a registry is decided there: only its manifest tells which layers it has.
+    // The registry controls access to its images: without the manifest, a node cannot know which layers to ask for.
     const image = await this.#info(imageDigest, signal);
     const isOfImage = digest === imageDigest || Object.values(image?.labels ?? {}).includes(digest);
     const records = await this.#options.records.byDigest(imageDigest, signal);
     if (isOfImage && records.some((record) => loadedAtMs(record) > 0)) return info.size;
-    throw new ClusterError('PERMISSION_DENIED', 'the registry decides who may have this image');
+    throw new ClusterError(
+      'PERMISSION_DENIED',
+      'access to this image is controlled by its registry',
+    );
   }
 
-  /** Undefined if the files of the store cannot be read: then the blob is complete. */
+  /** Undefined if the store's files cannot be read; the blob is complete by then. */
   async #open(
     digest: string,
     download: Download | undefined,
@@ -149,7 +152,7 @@ export class BlobServer {
         await stream.send(data.subarray(at, at + pieceBytes));
   }
 
-  /** Waits a moment for more, and tells the other node from time to time. */
+  /** Waits briefly for more data, and periodically notifies the other node. */
   #waiting(stream: NodeStream): (signal: AbortSignal) => Promise<void> {
     const { clock } = this.#options;
     let notifiedAtMs = clock.monotonic();
@@ -165,10 +168,10 @@ export class BlobServer {
 const notFound = (digest: string): ClusterError =>
   new ClusterError('NOT_FOUND', `this node has no blob ${digest}`);
 
-/** UNAVAILABLE if the download has failed: why matters only here. */
+/** UNAVAILABLE if the download failed; the cause only matters on this node. */
 async function ended(download: Download | undefined): Promise<void> {
   await download?.done.catch((cause: unknown) => {
-    throw new ClusterError('UNAVAILABLE', 'the download of this node has failed', { cause });
+    throw new ClusterError('UNAVAILABLE', 'the download failed on this node', { cause });
   });
 }
 

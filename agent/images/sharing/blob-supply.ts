@@ -1,17 +1,17 @@
-/** Gets blobs from other nodes, and notices when one of them is lost, too slow or wrong. */
+/** Gets blobs from other nodes, and detects when a node is unreachable, too slow or sends wrong data. */
 import { ClusterError, hasCode, messageOf, withDeadline } from '#lib';
 import type { Clock, Logger, Metrics, Ms } from '#lib';
 import { FindBlobRequest } from '#proto';
 import type { FindBlobResponse, NodeStream } from '#proto';
 import type { PeerLink } from '../../runtime/sharing-port.ts';
 
-/** After this many failures the registry is the quicker way. */
+/** After this many failures, the registry is the faster source. */
 const failuresMax = 3;
-/** A node below this rate is given up; bytes per second. */
+/** A node below this rate is abandoned; bytes per second. */
 const rateMin = 256 << 10;
-/** The same for a node that waits for the registry itself. */
+/** The same for a node that is itself waiting for the registry. */
 const waitingRateMin = 32 << 10;
-/** It also gets more time. */
+/** Such a node's rate is also measured over this many periods. */
 const waitingPeriods = 3;
 /** A leader that did not answer, or has an older version, is not asked again for this long. */
 const silentMs: Ms = 30_000;
@@ -22,7 +22,7 @@ export interface BlobPeersOptions {
   readonly metrics: Metrics;
 }
 
-/** A node did not deliver a blob: try another way at once. */
+/** A node did not deliver a blob: try another source immediately. */
 class PeerFailure extends Error {
   override readonly name = 'PeerFailure';
 }
@@ -37,7 +37,7 @@ export class BlobPeers {
     this.#options = options;
     this.#received = options.metrics.counter(
       'tessera_image_bytes_received_total',
-      'Bytes of images that this node received, by where they came from (node, registry).',
+      'Image bytes received by this node, by source (node, registry).',
       ['source'],
     );
   }
@@ -46,7 +46,7 @@ export class BlobPeers {
     this.#link = link;
   }
 
-  /** `imageDigest`: of the index or manifest that the image's name refers to. */
+  /** `imageDigest`: the digest of the index or manifest that the image's name refers to. */
   supply(digest: string, imageDigest: string, isManifest = false): BlobSupply {
     const find = (request: Partial<FindBlobRequest>, signal: AbortSignal) =>
       this.#find(FindBlobRequest.create({ ...request, digest, imageDigest, isManifest }), signal);
@@ -67,7 +67,7 @@ export class BlobPeers {
     } catch (error) {
       signal.throwIfAborted();
       if (hasCode(error, 'DEADLINE_EXCEEDED')) this.#silentUntilMs = clock.monotonic() + silentMs;
-      log.debug('no manager knows who has a layer', { err: messageOf(error) });
+      log.debug('asking the manager for a layer source failed', { err: messageOf(error) });
       return undefined;
     }
   }
@@ -83,12 +83,12 @@ interface SupplyOptions extends BlobPeersOptions {
   readonly count: (source: string, bytes: number) => void;
 }
 
-/** One blob, for as long as any node delivers it. */
+/** Fetches one blob from other nodes, for as long as any node can deliver it. */
 export class BlobSupply {
   readonly #options: SupplyOptions;
-  /** One for each failure. */
+  /** Node ids, one per failure. */
   readonly #failed: string[] = [];
-  /** Nodes whose bytes are in what was written last. */
+  /** Nodes that contributed bytes to the latest write. */
   readonly #delivered = new Set<string>();
   /** When the image was loaded from an archive; 0 = it was not, or no node was found. */
   loadedAtMs: Ms = 0;
@@ -117,7 +117,7 @@ export class BlobSupply {
   mayRetry(error: unknown): boolean {
     if (error instanceof PeerFailure) return true;
     if (this.#delivered.size === 0 || !hasCode(error, 'IMAGE_INVALID')) return false;
-    // They have sent something else. Others may have the right bytes, maybe only they.
+    // They sent wrong data. Other nodes may have the right bytes, and may be the only source.
     this.#failed.push(...this.#delivered);
     this.#delivered.clear();
     return true;
@@ -142,7 +142,8 @@ export class BlobSupply {
     try {
       const stream = await connect(answer);
       if (stream === undefined) throw new Error('no connection');
-      stop = () => stream.fail(new ClusterError('CANCELLED', 'the other node needs no more'));
+      stop = () =>
+        stream.fail(new ClusterError('CANCELLED', 'the receiving node needs no more data'));
       signal.addEventListener('abort', stop, { once: true });
       const rate = new RateCheck(patienceMs);
       const messages = stream.incoming[Symbol.asyncIterator]();
@@ -150,7 +151,7 @@ export class BlobSupply {
         const sinceMs = clock.monotonic();
         const next = messages.next();
         next.catch(() => undefined);
-        const { done, value } = await withDeadline(clock, patienceMs, 'waiting for it', next);
+        const { done, value } = await withDeadline(clock, patienceMs, 'waiting for data', next);
         if (done === true) {
           stream.end();
           return;
@@ -172,7 +173,7 @@ export class BlobSupply {
   }
 }
 
-/** Throws if the other node is too slow; time that is spent here does not count. */
+/** Throws if the other node is too slow; time spent on this node does not count. */
 class RateCheck {
   readonly #periodMs: Ms;
   #waitedMs: Ms = 0;
@@ -183,16 +184,16 @@ class RateCheck {
     this.#periodMs = periodMs;
   }
 
-  /** `bytes`: 0 if the node waits itself. `waitedMs`: for this message. */
+  /** `bytes`: 0 if the node is itself waiting. `waitedMs`: how long this message took to arrive. */
   count(bytes: number, waitedMs: Ms): void {
     this.#bytes += bytes;
     this.#waitedMs += waitedMs;
     this.#isWaiting ||= bytes === 0;
-    // A slow start of the registry would be the same here.
+    // If the registry is slow to start, downloading from it directly would be no faster.
     const periodMs = this.#isWaiting ? waitingPeriods * this.#periodMs : this.#periodMs;
     if (this.#waitedMs < periodMs) return;
     const wanted = this.#isWaiting ? waitingRateMin : rateMin;
-    if (this.#bytes < (wanted * this.#waitedMs) / 1_000) throw new Error('it is too slow');
+    if (this.#bytes < (wanted * this.#waitedMs) / 1_000) throw new Error('the node is too slow');
     this.#waitedMs = 0;
     this.#bytes = 0;
     this.#isWaiting = false;

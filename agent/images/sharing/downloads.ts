@@ -1,6 +1,6 @@
-/** The blobs that are being downloaded: other nodes may get them meanwhile. */
+/** The blobs being downloaded; other nodes can fetch them while the download runs. */
 export interface Download {
-  /** Of the write in the content store. */
+  /** The ref of the write in the content store. */
   readonly ref: string;
   readonly sizeBytes: number;
   readonly done: Promise<void>;

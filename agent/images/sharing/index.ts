@@ -1,6 +1,6 @@
 /**
- * Layers that nodes take from each other. The leader sends each node that lacks one to another that has it, or is getting it;
- * the first downloads it from the registry. See `manager/images/blob-sources.ts`.
+ * Layer sharing between nodes. The leader directs a node that lacks a layer to one that has it or is downloading it;
+ * the first node downloads it from the registry. See `manager/images/blob-sources.ts`.
  */
 import type { ImageSharing } from '../../runtime/sharing-port.ts';
 import { ImageRecords } from '../image-records-io.ts';

@@ -87,7 +87,7 @@ for (const style of archiveStyles)
     for (const { digest } of layers) t.true(blobs.blobs.has(digest));
   });
 
-test('a layer whose first file name begins with a bracket is not taken for JSON', async (t) => {
+test('a layer whose first file name begins with a bracket is not mistaken for JSON', async (t) => {
   const built = await buildImage({
     names: ['next:1'],
     config: {},
@@ -98,7 +98,7 @@ test('a layer whose first file name begins with a bracket is not taken for JSON'
   t.is(blobs.blobs.size, 2);
 });
 
-test('images without a name are skipped beside images with one', async (t) => {
+test('unnamed images are skipped if there are named ones', async (t) => {
   const archive = await ociArchive([await image(['web:1']), await image([], 'attestation')]);
   const files = await load(archive);
   t.deepEqual(
@@ -209,7 +209,7 @@ for (const [what, archive, pattern] of [
     /no index.json|names no image/,
   ],
 ] as const)
-  test(`${what} is refused as an archive`, async (t) => {
+  test(`${what} is rejected as an archive`, async (t) => {
     const error = await t.throwsAsync(async () => load(await archive()), {
       instanceOf: ClusterError,
     });
@@ -238,19 +238,19 @@ test('an index that is referred to a thousand times on each level is read once',
   t.is(plan.documents.length, 8);
 });
 
-test('an archive with a very long path is refused', async (t) => {
+test('an archive with a very long path is rejected', async (t) => {
   const link = tarOf({ a: { link: 'x'.repeat(10_000) } });
   for (const archive of [await tarOf({ ['x'.repeat(10_000)]: '' }), await link])
     await t.throwsAsync(load(archive), { code: 'IMAGE_INVALID', message: /path longer than 4096/ });
 });
 
-test('--name is refused for an archive with two images', async (t) => {
+test('--name is rejected for an archive with two images', async (t) => {
   const archive = await ociArchive([await image(['a:1']), await image(['b:1'], 'other')]);
   const error = await t.throwsAsync(load(archive, 'c:1'), { instanceOf: ClusterError });
   t.regex(error?.message ?? '', /contains 2 images/);
 });
 
-test('a damaged archive is either loaded or refused as IMAGE_INVALID', async (t) => {
+test('a damaged archive is either loaded or rejected as IMAGE_INVALID', async (t) => {
   const archive = await ociArchive([await image(['web:1'])]);
   await fc.assert(
     fc.asyncProperty(fc.nat(archive.length - 1), fc.nat(255), async (at, value) => {

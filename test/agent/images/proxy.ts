@@ -4,7 +4,7 @@ import { proxyFor, proxyFromEnvironment } from '#agent/images/proxy';
 const via = (except: string, url: string): boolean =>
   proxyFor({ http: 'http://p:1', https: 'p:2', except }, new URL(url)) !== undefined;
 
-test('the proxy of an address is that of its scheme', (t) => {
+test("the proxy is selected by the URL's scheme", (t) => {
   const settings = { http: 'http://p:1', https: 'p:2', except: '' };
   t.is(proxyFor(settings, new URL('http://a.example'))?.host, 'p:1');
   t.is(proxyFor(settings, new URL('https://a.example'))?.host, 'p:2');

@@ -86,7 +86,7 @@ test('through a proxy the TLS connection ends at the registry', async (t) => {
   await poll('no connection is left', () => Promise.resolve(proxy.connectionCount === 0));
 });
 
-test('errors name a proxy that refuses or does not answer, and the request can be aborted', async (t) => {
+test('errors name a proxy that refuses or does not respond, and the request can be aborted', async (t) => {
   const proxy = new TinyProxy({ portOf: () => undefined });
   const address = await proxy.start();
   t.teardown(() => proxy.stop());
@@ -163,7 +163,7 @@ test('public images can be pulled with expired credentials', async (t) => {
   t.is(await ask(`${host}/team/web:1`), content);
 });
 
-test('after a start of the agent a refused pull waits for the credentials of the cluster', async (t) => {
+test("after an agent start, a denied pull waits for the cluster's credentials", async (t) => {
   const { host, registry } = await serve(t, { login: { kind: 'basic', ...ann } });
   const { ask, access } = open(t);
   const asked = ask(`${host}/team/web:1`);
@@ -246,7 +246,7 @@ test('errors name an expired certificate and an invalid certificate file', async
   t.regex(await refusal(ask(image)), new RegExp(`^INVALID_ARGUMENT: ${file} is not a certificate`));
 });
 
-test('a mirror gets its own credentials, never those of the registry it mirrors', async (t) => {
+test('a mirror gets its own credentials, never the credentials of the registry it mirrors', async (t) => {
   const mirror = await serve(t, { login: { kind: 'basic', username: 'mia', password: 'mirror' } });
   const { host, registry } = await serve(t, { login: { kind: 'basic', ...ann } });
   const folder = folderOf(t);

@@ -100,7 +100,7 @@ test('an image is fetched with all blobs and its manifest', async (t) => {
   t.is(last?.bytesDone, last?.bytesTotal);
 });
 
-test('of an index only the manifest for this platform is fetched, and the index is kept', async (t) => {
+test("for an index, only this platform's manifest is fetched, and the index is kept", async (t) => {
   const { host, registry, built, blobs, pull } = await open(t);
   const other = await image('other');
   registry.put('team/web', 'other', other);
@@ -151,7 +151,7 @@ for (const kind of ['basic', 'token'] as const) {
     t.is((await pull(`${host}/team/web:1`, auth)).digest, built.manifest.digest);
   });
 
-  test(`a registry with authentication (${kind}) refuses a wrong password and anonymous access`, async (t) => {
+  test(`a registry with authentication (${kind}) rejects a wrong password and anonymous access`, async (t) => {
     const { host, pull } = await open(t, { login });
     const wrong = RegistryAuth.create({ username: 'ann', password: 'guess' });
     const name = `${host}/team/web:1`;
@@ -210,7 +210,7 @@ test('a registry that cannot be reached is REGISTRY_UNAVAILABLE, with its name',
   );
 });
 
-test('a manifest that does not match its digest is refused', async (t) => {
+test('a manifest that does not match its digest is rejected', async (t) => {
   const { host, built, pull } = await open(t, {
     fault: (path) => (path.includes('/manifests/') ? { kind: 'other-bytes' } : undefined),
   });
@@ -279,7 +279,7 @@ test('two pulls of one image at the same time fetch each blob once', async (t) =
   for (const layer of built.layers) t.is(counted(layer.digest), 1);
 });
 
-test('an aborted pull ends', async (t) => {
+test('an aborted pull stops', async (t) => {
   const { host, fetcher } = await open(t);
   const signal = AbortSignal.abort(new ClusterError('CANCELLED', 'no longer wanted'));
   const reference = parseReference(`${host}/team/web:1`);
@@ -300,7 +300,7 @@ for (const [text, pattern] of [
     await refused(t, 'INVALID_ARGUMENT', pattern, pull(`${host}/team/web:1`));
   });
 
-test('a registry.yaml in UTF-16 is read, one in Latin-1 or a directory are refused', async (t) => {
+test('a registry.yaml in UTF-16 is read, one in Latin-1 or a directory is rejected', async (t) => {
   const { host, pull, configure } = await open(t);
   const image = `${host}/team/web:1`;
   const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');

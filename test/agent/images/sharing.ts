@@ -1,4 +1,4 @@
-/** Pulls of several nodes at the same time, with a real registry client and streams in memory. */
+/** Concurrent pulls on several nodes, with a real registry client and in-memory streams. */
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { ClusterError, silentLogger, silentMetrics } from '#lib';
@@ -54,7 +54,7 @@ async function open(t: ExecutionContext, options: TinyRegistryOptions = {}) {
   const sources = new BlobSources();
   const nodes = new Map<string, { blobs: MemoryBlobs; downloads: Downloads }>();
   const behaviours = new Map<string, Behaviour>();
-  /** The part of the leader. Images from archives: those of `loadedOn`. */
+  /** Plays the leader's role. Images from archives are the ones in `loadedOn`. */
   const loadedOn = new Set<string>();
   const find = (nodeId: string) => async (request: FindBlobRequest) => {
     const { digest, failedNodeIds, isManifest } = request;
@@ -130,7 +130,7 @@ test('however many nodes pull an image, the registry sends each blob once', asyn
 });
 
 for (const behaviour of ['silent', 'lost', 'wrong', 'slow'] as const)
-  test(`a node that is ${behaviour} does not keep others from an image`, async (t) => {
+  test(`a node that is ${behaviour} does not keep others from getting an image`, async (t) => {
     const { node, asked } = await open(t);
     await node('a', behaviour).pull();
     const b = node('b');
@@ -174,7 +174,7 @@ test('an image from an archive comes from the nodes whose copy is intact', async
   t.true(hasAll(c.blobs));
 });
 
-test('a download begins again if a power cut has damaged what was there of it', async (t) => {
+test('a download restarts if a power cut damaged its partial data', async (t) => {
   const { node } = await open(t);
   const { blobs, pull } = node('a');
   for (const { digest } of built.layers)
