@@ -1,8 +1,8 @@
-/** An object in an S3-compatible store, as a port. Real: `s3-store-io.ts`. */
+/** Port for an object in an S3-compatible store. Real: `s3-store-io.ts`. */
 import type { ObjectStore } from '#proto';
 
 export interface StoredObject {
-  /** Yields the number of bytes written so far. The object appears as a whole, at the end. */
+  /** Yields the number of bytes written so far. The object appears atomically on completion. */
   write(chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<number>;
   /** NOT_FOUND if it does not exist. */
   read(signal: AbortSignal): AsyncIterable<Uint8Array>;
@@ -12,15 +12,15 @@ export interface StoredObject {
 
 export type OpenObject = (store: ObjectStore) => StoredObject;
 
-/** As volume backups are named: `db-20260131T030000Z.tar`. */
+/** The suffix of volume backup names, e.g. `db-20260131T030000Z.tar`. */
 const timePattern = /\d{8}T\d{6}Z\.tar(?:\.gz)?$/;
 
-/** What the names of all backups of the same volume begin with; empty if `key` has no time. */
+/** The prefix shared by all backups of the same volume; empty if `key` has no timestamp. */
 export function prefixOf(key: string): string {
   return timePattern.test(key) ? key.replace(timePattern, '') : '';
 }
 
-/** Those of `keys` that are backups of the same volume, except for the newest. */
+/** The `keys` that are backups of the same volume, except the newest `keep`. */
 export function outdated(keys: readonly string[], key: string, keep: number): readonly string[] {
   const prefix = prefixOf(key);
   if (prefix === '' || keep === 0) return [];
@@ -28,14 +28,14 @@ export function outdated(keys: readonly string[], key: string, keep: number): re
   return same.slice(0, Math.max(0, same.length - keep));
 }
 
-/** Number of parts of each size, MiB. A store takes at most 10,000, and some want them equal as long as possible. */
+/** Part size in MiB by part number. Stores accept at most 10,000 parts; some require equal sizes, so sizes grow late. */
 const partSteps = [
   { upTo: 5_000, mib: 16 },
   { upTo: 7_500, mib: 64 },
   { upTo: 10_000, mib: 256 },
 ] as const;
 
-/** Size of the part with this number, from 1, in MiB; undefined if there can be no more. */
+/** Size in MiB of the part with this 1-based number; undefined beyond the last allowed part. */
 export function partSizeOf(number: number): number | undefined {
   return partSteps.find(({ upTo }) => number <= upTo)?.mib;
 }

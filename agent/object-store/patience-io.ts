@@ -1,12 +1,12 @@
-/** Ends a transfer whose store sends or takes single bytes for hours: silence alone does not show that. */
+/** Aborts a transfer whose store trickles bytes for hours, which an idle timeout does not catch. */
 import type { Ms } from '#lib';
 
-/** A transfer that is slower for long is given up. */
+/** A transfer that stays below this rate is aborted. */
 const bytesPerMs = 16;
 
-/** Time that a transfer may wait for the store. Waiting uses it up, and bytes bring some of it back. */
-export class Patience {
-  /** Aborted when the time is over, or with the signal of the transfer. */
+/** The time budget for waiting on the store. Waiting uses it up, and transferred bytes replenish it. */
+export class WaitBudget {
+  /** Aborted when the budget runs out, or when the transfer's signal is aborted. */
   readonly signal: AbortSignal;
   readonly #maxMs: Ms;
   readonly #over = new AbortController();
@@ -15,7 +15,7 @@ export class Patience {
   #sinceMs: Ms = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** `bytes`: that the store has to take. */
+  /** `bytes`: the size of the body to send to the store. */
   constructor(signal: AbortSignal, waitMs: Ms, bytes: number, reason: () => Error) {
     this.signal = AbortSignal.any([signal, this.#over.signal]);
     this.#maxMs = waitMs + bytes / bytesPerMs;
@@ -23,14 +23,14 @@ export class Patience {
     this.#reason = reason;
   }
 
-  /** The store has its turn. */
+  /** Starts waiting for the store. */
   begin(): void {
     this.#sinceMs = performance.now();
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#over.abort(this.#reason()), this.#leftMs);
   }
 
-  /** It has sent this many bytes. */
+  /** Stops waiting; the store has sent `bytes`. */
   end(bytes = 0): void {
     clearTimeout(this.#timer);
     const usedMs = performance.now() - this.#sinceMs;

@@ -1,4 +1,4 @@
-/** Requests to an S3-compatible store: signed, repeated after passing failures, with errors for users. */
+/** Requests to an S3-compatible store: signed, retried after transient failures, with user-facing errors. */
 import { ClusterError, messageOf, sleep } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';
 import type { ObjectStore } from '#proto';
@@ -7,21 +7,21 @@ import { HttpClient } from '../images/http-io.ts';
 import type { HttpResponse } from '../images/http-io.ts';
 import type { ProxySettings } from '../images/proxy.ts';
 import { TrustStore } from '../images/trust-io.ts';
-import { Patience } from './patience-io.ts';
+import { WaitBudget } from './patience-io.ts';
 import { encodedPath, queryText, signedHeaders } from './signature-io.ts';
 
 const triesMax = 6;
 const firstDelayMs: Ms = 500;
-/** Answers to all requests but downloads. */
+/** Size limit for all responses except downloads. */
 const answerBytesMax = 4 << 20;
-/** A store may need minutes to put the parts of a large upload together. */
+/** A store may need minutes to assemble the parts of a large upload. */
 const waitMsDefault: Ms = 600_000;
 
 export interface S3Options {
   readonly proxy: ProxySettings;
-  /** Unit of the sizes of parts; default 1 MiB. */
+  /** Unit of part sizes; default 1 MiB. */
   readonly unitBytes?: number;
-  /** For an answer, beside the time that its bytes need; default 10 minutes. */
+  /** Response timeout, on top of the time needed to transfer the bytes; default 10 minutes. */
   readonly waitMs?: Ms;
   readonly clock: Clock;
   readonly log: Logger;
@@ -54,7 +54,7 @@ const entities: Readonly<Record<string, string>> = {
   amp: '&',
 };
 
-/** The texts of all elements with this name. */
+/** The text content of all elements with this name. */
 export function elementsOf(xml: string, name: string): readonly string[] {
   const found = xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, 'g'));
   return [...found].map(([, text = '']) =>
@@ -62,7 +62,7 @@ export function elementsOf(xml: string, name: string): readonly string[] {
   );
 }
 
-/** A refusal of the store. */
+/** An error response from the store. */
 export class S3Error extends ClusterError {
   readonly status: number;
   readonly reason: string;
@@ -78,7 +78,7 @@ export class S3Error extends ClusterError {
     this.reason = reason;
   }
 
-  get isPassing(): boolean {
+  get isTransient(): boolean {
     return (this.status >= 500 && this.status !== 501) || [408, 429].includes(this.status);
   }
 }
@@ -100,31 +100,31 @@ export class S3Client {
     this.#http.close();
   }
 
-  /** The whole answer. Repeats requests that fail without a refusal. */
+  /** Reads the whole response. Retries transient failures. */
   async ask(request: S3Request, signal: AbortSignal): Promise<S3Answer> {
-    const patience = this.patience(signal, request.body?.length);
-    patience.begin();
+    const budget = this.waitBudget(signal, request.body?.length);
+    budget.begin();
     try {
-      return await this.retry(patience.signal, async () => {
-        const response = await this.open(request, patience.signal);
+      return await this.retry(budget.signal, async () => {
+        const response = await this.open(request, budget.signal);
         const text = Buffer.from(await response.bytes(answerBytesMax)).toString();
-        // Some requests begin their answer with status 200, and fail later.
+        // Some responses start with status 200 and then report an error in the body.
         if (text.includes('<Error>')) throw new S3Error(this.describe(request.key), 500, text);
         return { headers: response.headers, text };
       });
     } finally {
-      patience.end();
+      budget.end();
     }
   }
 
-  /** For a request with a body of this length. */
-  patience(signal: AbortSignal, bytes = 0): Patience {
+  /** The time budget for a request with a body of this length. */
+  waitBudget(signal: AbortSignal, bytes = 0): WaitBudget {
     const { host } = new URL(this.#store.endpoint);
     const reason = (): Error => new ClusterError('UNAVAILABLE', `${host} is too slow`);
-    return new Patience(signal, this.#options.waitMs ?? waitMsDefault, bytes, reason);
+    return new WaitBudget(signal, this.#options.waitMs ?? waitMsDefault, bytes, reason);
   }
 
-  /** The answer once it begins; S3Error for a refusal. */
+  /** Resolves when the response starts; S3Error for an error status. */
   async open(request: S3Request, signal: AbortSignal): Promise<HttpResponse> {
     const { method, key, query = {}, headers = {}, body = nothing } = request;
     const { endpoint, bucket } = this.#store;
@@ -142,28 +142,28 @@ export class S3Client {
     throw new S3Error(this.describe(key), response.status, text);
   }
 
-  /** Calls `work` again after a pause, unless the store has refused it. */
+  /** Retries `work` with backoff, unless the failure is permanent. */
   async retry<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++)
       try {
         return await work();
       } catch (error) {
         signal.throwIfAborted();
-        const isPassing =
+        const isTransient =
           error instanceof S3Error
-            ? error.isPassing
+            ? error.isTransient
             : rejectedCertificate(error, 'store', addAuthority) === undefined;
-        if (!isPassing || tries === triesMax) throw this.#explained(error);
+        if (!isTransient || tries === triesMax) throw this.#explained(error);
         await sleep(this.#options.clock, firstDelayMs * 2 ** (tries - 1), signal);
       }
   }
 
-  /** As users write it. */
+  /** The object's URL as users write it. */
   describe(key: string): string {
     return `s3://${this.#store.bucket}/${key}`;
   }
 
-  /** It answers, but not as a store: for example a web page. */
+  /** The error for an endpoint that responds but is not a store, e.g. a web page. */
   notStore(): ClusterError {
     const text = `${this.#store.endpoint} is not an S3-compatible store`;
     return new ClusterError('RUNTIME_ERROR', text);

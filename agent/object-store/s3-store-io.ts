@@ -10,13 +10,13 @@ import { outdated, partSizeOf, prefixOf } from './object-store.ts';
 import { S3Client, S3Error, elementsOf } from './s3-client-io.ts';
 import type { S3Options } from './s3-client-io.ts';
 
-/** An upload that began before this was ended by a crash. */
+/** An unfinished upload older than this was interrupted by a crash. */
 const unfinishedMs: Ms = 7 * 86_400_000;
-/** For the removal of unfinished uploads, whose own signal may be aborted. */
+/** Deadline for removing unfinished uploads, whose own signal may be aborted. */
 const abortDeadlineMs = 10_000;
-/** Attempts to continue a download that bring no further byte. */
+/** Maximum attempts to resume a download that yield no new bytes. */
 const idleReadsMax = 5;
-/** Of a list of backups, with up to 1,000 keys each. */
+/** Maximum pages in a backup listing, with up to 1,000 keys each. */
 const pagesMax = 1_000;
 
 export const openS3Object =
@@ -56,7 +56,7 @@ class S3Object implements StoredObject {
       }
       yield* upload(client, key, all(), signal, this.#options.log);
     } finally {
-      // If the store refused early, they were not read to the end, and the volume would stay locked.
+      // If the store failed early, the parts were not read to the end, and the volume would stay locked.
       await parts.return(undefined);
       client.close();
     }
@@ -87,7 +87,7 @@ class S3Object implements StoredObject {
     }
   }
 
-  /** Parts that a crash of a node has left: the store charges for them, and does not list them as objects. */
+  /** Removes parts left by a node crash: the store charges for them, but does not list them as objects. */
   async #removeUnfinished(client: S3Client, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     const { key } = this.#store;
@@ -104,13 +104,13 @@ class S3Object implements StoredObject {
       }
     } catch (error) {
       signal.throwIfAborted();
-      // The backup is complete, and its key may lack the permission.
+      // The backup is complete, and the access key may lack this permission.
       log.info('unfinished uploads cannot be removed', { key, reason: messageOf(error) });
     }
   }
 }
 
-/** All keys with this prefix. RUNTIME_ERROR if the list has no end. */
+/** All keys with this prefix. RUNTIME_ERROR if the list never ends. */
 async function listed(
   client: S3Client,
   prefix: string,
@@ -122,7 +122,7 @@ async function listed(
     if (tokens.has(next) || tokens.size === pagesMax)
       throw new ClusterError(
         'RUNTIME_ERROR',
-        `${client.describe(prefix)}: the store's list of backups has no end, so that old ones are kept`,
+        `${client.describe(prefix)}: the store's list of backups never ends, so old backups were not deleted`,
       );
     tokens.add(next);
     const query = {
@@ -136,11 +136,11 @@ async function listed(
   return keys;
 }
 
-/** Of an answer with `encoding-type=url`. */
+/** The keys in a response with `encoding-type=url`. */
 const keysOf = (xml: string): readonly string[] =>
   elementsOf(xml, 'Key').map((key) => decodeURIComponent(key.replaceAll('+', ' ')));
 
-/** Parts of equal size, in a buffer of their own each. */
+/** Parts of equal size, each in its own buffer. */
 async function* partsOf(
   chunks: AsyncIterable<Uint8Array>,
   unitBytes = 1 << 20,
@@ -221,30 +221,30 @@ async function complete(
     const body = Buffer.from(xml);
     await client.ask({ method: 'POST', key, query: { uploadId }, body }, signal);
   } catch (error) {
-    // An earlier attempt was successful, and only its answer was lost.
+    // An earlier attempt may have succeeded, and only its response was lost.
     if (!hasCode(error, 'NOT_FOUND')) throw error;
     const { headers } = await client.ask({ method: 'HEAD', key }, signal);
     if (Number(headers['content-length']) !== bytes) throw error;
   }
 }
 
-/** Continues where it was after a lost connection. */
+/** Resumes where it left off after a lost connection. */
 async function* download(
   client: S3Client,
   key: string,
   outer: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const patience = client.patience(outer);
-  const { signal } = patience;
+  const budget = client.waitBudget(outer);
+  const { signal } = budget;
   let at = 0;
   let etag = '';
   let size = Infinity;
   for (let idle = 0; at < size; idle++) {
     const headers = at === 0 ? {} : { range: `bytes=${at}-`, 'if-match': etag };
-    patience.begin();
+    budget.begin();
     const response = await client
       .retry(signal, () => client.open({ method: 'GET', key, headers }, signal))
-      .finally(() => patience.end());
+      .finally(() => budget.end());
     if (at === 0) {
       size = Number(response.headers['content-length'] ?? Infinity);
       etag = response.headers.etag ?? '';
@@ -254,20 +254,20 @@ async function* download(
         `${client.describe(key)}: the download was interrupted`,
       );
     try {
-      patience.begin();
+      budget.begin();
       for await (const chunk of response.body) {
-        patience.end(chunk.length);
+        budget.end(chunk.length);
         at += chunk.length;
         idle = 0;
         yield chunk;
-        patience.begin();
+        budget.begin();
       }
       if (size === Infinity) return;
     } catch (error) {
       signal.throwIfAborted();
       if (idle === idleReadsMax || size === Infinity || error instanceof S3Error) throw error;
     } finally {
-      patience.end();
+      budget.end();
     }
   }
 }

@@ -19,7 +19,7 @@ const encoded = (text: string): string =>
 
 export const encodedPath = (path: string): string => path.split('/').map(encoded).join('/');
 
-/** Sorted, as the signature needs it. */
+/** Sorted, as the signature requires. */
 export function queryText(query: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(query).map(([name, value]) => `${encoded(name)}=${encoded(value)}`);
   return pairs.toSorted().join('&');

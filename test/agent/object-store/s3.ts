@@ -41,7 +41,7 @@ async function write(object: StoredObject, data: Uint8Array): Promise<readonly n
 const read = async (object: StoredObject): Promise<Buffer> =>
   Buffer.concat(await Array.fromAsync(object.read(signal)));
 
-// Alone: others delay the first requests.
+// Serial: other tests would delay the first requests.
 test.serial('a download may take as long as its reader does', async (t) => {
   const store = await aStore(t);
   const data = randomBytes(400_000);
@@ -118,7 +118,7 @@ test('a failed upload leaves nothing behind, and its error has no secrets', asyn
   t.is(store.objects.size + store.uploads.size, 0);
 });
 
-test('the source ends with the upload, also if the store refuses that before the first part', async (t) => {
+test('the source is closed with the upload, even if the store rejects it before the first part', async (t) => {
   const store = await aStore(t);
   store.fault = () => ({ status: 403 });
   for (const key of ['db.tar', 'db.tar.gz']) {
@@ -135,14 +135,14 @@ test('the source ends with the upload, also if the store refuses that before the
   }
 });
 
-test('a download ends although the store always sends less than the rest', async (t) => {
+test('a download completes even if the store always sends less than the remainder', async (t) => {
   const store = await aStore(t);
   store.objects.set('db.tar', randomBytes(9_000));
   store.fault = (_, count) => (count === 1 ? { cutAfter: 500 } : { isShort: true });
   t.regex(await refusal(read(open(store, 'db.tar'))), /^UNAVAILABLE: .*interrupted/);
 });
 
-test('a store that sends single bytes is given up', async (t) => {
+test('a transfer is aborted if the store trickles single bytes', async (t) => {
   const store = await aStore(t);
   store.fault = () => ({ isTrickling: true });
   const object = openS3Object({ ...options, waitMs: 3_000 })(store.at('db.tar'));
@@ -152,12 +152,12 @@ test('a store that sends single bytes is given up', async (t) => {
   t.is(store.seen.length, 2, 'neither is repeated');
 });
 
-test('a list of backups without an end is given up, and deletes nothing', async (t) => {
+test('an endless backup listing is aborted, and nothing is deleted', async (t) => {
   const store = await aStore(t);
   store.fault = (line) => (line.includes('list-type') ? { isEndless: true } : undefined);
   const key = 'db-20260101T030000Z.tar';
   store.objects.set(key, Buffer.from('x'));
-  t.regex(await refusal(open(store, key).prune(1, signal)), /^RUNTIME_ERROR: .* has no end/);
+  t.regex(await refusal(open(store, key).prune(1, signal)), /^RUNTIME_ERROR: .* never ends/);
   t.is(store.objects.size, 1);
 });
 
@@ -176,7 +176,7 @@ test('parts of a failed upload that cannot be removed are logged', async (t) => 
   ]);
 });
 
-test('a store that is gone is named', async (t) => {
+test('the error for an unreachable store names it', async (t) => {
   const store = await aStore(t);
   const object = open(store, 'db.tar');
   const { host } = new URL(store.endpoint);
@@ -187,7 +187,7 @@ test('a store that is gone is named', async (t) => {
   );
 });
 
-test('a store with an unknown certificate authority is refused at once, with advice', async (t) => {
+test('a store with an unknown certificate authority is rejected immediately, with advice', async (t) => {
   const { key, cert } = makeCertificate('IP:127.0.0.1');
   let connections = 0;
   const server = https.createServer({ key, cert }).on('connection', () => connections++);
@@ -240,7 +240,7 @@ test('parts that a crash left in the store are removed after a later backup', as
   await t.notThrowsAsync(later.prune(1, signal));
 });
 
-test('a server that accepts everything is no store', async (t) => {
+test('a server that accepts everything is not mistaken for a store', async (t) => {
   const store = await aStore(t);
   store.fault = () => ({ status: 204 });
   for (const size of [1, 33])

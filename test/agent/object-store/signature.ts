@@ -1,4 +1,4 @@
-/** The examples in the documentation of Amazon S3 ("Authenticating Requests: Using the Authorization Header"). */
+/** The examples in the Amazon S3 documentation ("Authenticating Requests: Using the Authorization Header"). */
 import test from 'ava';
 import { ObjectStore } from '#proto';
 import { encodedPath, signedHeaders } from '#agent/object-store/signature-io';
