@@ -1,4 +1,4 @@
-/** A task's network as a port: its namespace, addresses and published ports on this host. */
+/** Port for a task's network: its namespace, addresses and published ports on this host. */
 import type { NetworkAddress, PortConfig } from '#proto';
 import type { TaskLink } from '../network/overlay/task-links.ts';
 
@@ -25,11 +25,11 @@ export interface NetworkAttachment {
   readonly links: readonly TaskLink[];
   /** published_port filled in. */
   readonly ports: readonly PortConfig[];
-  /** They take connections. False until `setPorts` opens them. */
+  /** Whether the ports accept connections. False until `setPorts` opens them. */
   readonly arePortsOpen: boolean;
 }
 
-/** Listening ports, as in `80/tcp`, with the number of connections that are not accepted yet. */
+/** Listening ports, e.g. `80/tcp`, with the number of connections that are not accepted yet. */
 export type ListeningSockets = ReadonlyMap<string, number>;
 
 /** Concurrent calls share one batch of changes to the host. All are idempotent by task. */
@@ -37,11 +37,11 @@ export interface TaskNetworks {
   /** Call this first, once: creates bridge, NAT and forwarding, or repairs them. */
   start(signal: AbortSignal): Promise<void>;
   /**
-   * FAILED_PRECONDITION if a port is in use; LIMIT_EXCEEDED if no address is free; UNAVAILABLE if a network of the task is not
-   * ready on this node within ten seconds.
+   * FAILED_PRECONDITION if a port is in use; LIMIT_EXCEEDED if no address is free; UNAVAILABLE if one of the task's
+   * networks is not ready on this node within ten seconds.
    */
   attach(request: NetworkRequest, signal: AbortSignal): Promise<NetworkAttachment>;
-  /** Opens or closes the ports of the task. Open connections stay. Succeeds for unknown tasks. */
+  /** Opens or closes the task's ports. Existing connections stay open. Succeeds for unknown tasks. */
   setPorts(taskId: string, areOpen: boolean, signal: AbortSignal): Promise<void>;
   /** Succeeds for unknown tasks. */
   detach(taskId: string, signal: AbortSignal): Promise<void>;

@@ -1,5 +1,5 @@
 /**
- * The container runtime as a port. Real: containerd (`containerd/`); simulated: `simulated/simulated-runtime.ts`. All calls
+ * Port for the container runtime. Real: containerd (`containerd/`); simulated: `simulated/simulated-runtime.ts`. All calls
  * are idempotent by id and can be aborted. Errors are `ClusterError`s; their codes are listed at each call.
  */
 import type {
@@ -40,7 +40,7 @@ export interface ImageHealthCheck {
   readonly retries: number;
 }
 
-/** Defaults in the config of an image; the spec overrides them. */
+/** Defaults from an image's config; the spec overrides them. */
 export interface ImageConfig {
   readonly digest: string;
   readonly entrypoint: readonly string[];
@@ -52,7 +52,7 @@ export interface ImageConfig {
   readonly volumes: readonly string[];
   /** Undefined = none. */
   readonly health?: ImageHealthCheck;
-  /** Runs lines of `health`; undefined = /bin/sh -c. */
+  /** The shell for `health` commands; undefined = /bin/sh -c. */
   readonly shell?: readonly string[];
 }
 
@@ -77,7 +77,7 @@ export interface Images {
     signal: AbortSignal,
     isKeptOnAbort?: boolean,
   ): Promise<ImageConfig>;
-  /** The current digest of the name in its registry. Errors as `pull`. */
+  /** The current digest of the name in its registry. Fails like `pull`. */
   digestAtRegistry(
     name: string,
     auth: RegistryAuth | undefined,
@@ -85,7 +85,7 @@ export interface Images {
   ): Promise<string>;
   /**
    * An OCI or docker archive (tar, or tar.gz); resolves to the names of its images. IMAGE_INVALID.
-   * `atMs`: when it was loaded; default now. `isPartial`: layers that it lacks come from other nodes.
+   * `atMs`: when it was loaded; default now. `isPartial`: missing layers come from other nodes.
    */
   load(
     archive: AsyncIterable<Uint8Array>,
@@ -99,7 +99,7 @@ export interface Images {
   markUsed(names: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes unused images. */
   prune(request: PruneRequest, signal: AbortSignal): Promise<PruneResult>;
-  /** Use of the disk with the images, 0 to 100; 0 = not known. */
+  /** Usage of the disk that holds the images, 0 to 100; 0 = unknown. */
   diskPercent(signal: AbortSignal): Promise<number>;
   /** NOT_FOUND; IN_USE if a container uses it and `force` is false. */
   remove(name: string, force: boolean, signal: AbortSignal): Promise<void>;
@@ -137,7 +137,7 @@ export interface ContainerPlan {
   readonly isPrivileged: boolean;
   readonly security: SecurityOptions;
   readonly devices: readonly DeviceMapping[];
-  /** Runs an init program of the host as first process. */
+  /** Runs the host's init program as PID 1. */
   readonly hasInit: boolean;
   readonly ulimits: readonly Ulimit[];
   readonly oomScoreAdj: number;
@@ -161,7 +161,7 @@ export interface ContainerState {
   readonly containerName: string;
   readonly labels: Readonly<Record<string, string>>;
   /**
-   * lost: it no longer runs and its exit is not known, or its start was interrupted because the host or the agent went down.
+   * lost: it is not running and its exit status is unknown, or its start was interrupted because the host or agent went down.
    */
   readonly phase: 'created' | 'running' | 'exited' | 'lost';
   /** 0 unless running. */
@@ -170,7 +170,7 @@ export interface ContainerState {
   readonly exitCode: number | undefined;
   /** Milliseconds since the epoch; 0 unless exited. */
   readonly exitedAtMs: number;
-  /** Exited, and the OOM killer had ended one of its processes. */
+  /** Exited, and the OOM killer had killed one of its processes. */
   readonly isOutOfMemory?: boolean;
 }
 
@@ -181,20 +181,20 @@ export interface LogRecord {
   readonly line: Uint8Array;
   /** The line continues in the next record of this stream, which has the same time. */
   readonly isContinued: boolean;
-  /** The output of the container ended without a newline. */
+  /** The container's output ended without a newline. */
   readonly hasNoNewline: boolean;
 }
 
 export interface ExecRequest {
   /**
-   * Names a process that runs once in its container: another call with the same key waits for it or gets its result, also
-   * after the end of the agent. An abort leaves it running.
+   * Identifies a process that runs once in its container: another call with the same key waits for it or gets its result,
+   * even after an agent restart. An abort leaves it running.
    */
   readonly key?: string;
   readonly args: readonly string[];
-  /** Unset = as the container. */
+  /** Unset = the container's settings. */
   readonly process?: Pick<ExecProcess, 'user' | 'workingDirectory' | 'env'>;
-  /** Then the process is killed, with its children. */
+  /** After this, the process and its children are killed. */
   readonly timeoutMs: number;
   /** Further output is discarded. */
   readonly outputBytesMax: number;
@@ -207,14 +207,14 @@ export interface ExecResult {
   readonly output: string;
 }
 
-/** What a running container uses. Counters begin with its start. */
+/** A running container's resource usage. Counters start when it starts. */
 export interface ContainerStats {
   readonly cpuUs: number;
   readonly memoryBytes: number;
-  /** Undefined = that of the host. */
+  /** Undefined = the host's memory. */
   readonly memoryLimitBytes: number | undefined;
   readonly processes: number;
-  /** Of its network namespace, which the containers of a task share; 0 for that of the host. */
+  /** Counted for the network namespace, which a task's containers share; 0 in the host's namespace. */
   readonly receivedBytes: number;
   readonly sentBytes: number;
   readonly readBytes: number;
@@ -237,31 +237,31 @@ export interface Runtime {
   readonly sharing?: ImageSharing;
   /** Undefined on a simulated host. */
   readonly programs?: Programs;
-  /** RUNTIME_UNAVAILABLE if it does not answer. */
+  /** RUNTIME_UNAVAILABLE if it does not respond. */
   info(signal: AbortSignal): Promise<RuntimeInfo>;
   /**
-   * Copies the content of the image at the mount target into an empty volume, with owners and modes, completely or not at
+   * Copies the image's content at the mount target into an empty volume, with owners and modes, completely or not at
    * all. IMAGE_NOT_FOUND, RUNTIME_ERROR (for example a full disk).
    */
   fillVolume(volume: VolumeContent, signal: AbortSignal): Promise<void>;
   /** Creates snapshot and container object, without starting it. IMAGE_NOT_FOUND, INVALID_SPEC, RUNTIME_ERROR. */
   create(plan: ContainerPlan, signal: AbortSignal): Promise<void>;
   /**
-   * NOT_FOUND; RUNTIME_ERROR with the error of the OCI runtime (command not found, ...); IN_USE while an earlier, interrupted
+   * NOT_FOUND; RUNTIME_ERROR with the OCI runtime's error (command not found, ...); IN_USE while an earlier, interrupted
    * start of it is being cleaned up.
    */
   start(id: string, signal: AbortSignal): Promise<{ readonly pid: number }>;
-  /** `name` as in SIGTERM. Succeeds if the container has exited or does not exist. */
+  /** `name`: e.g. SIGTERM. Succeeds if the container has exited or does not exist. */
   kill(id: string, name: string, signal: AbortSignal): Promise<void>;
   /**
-   * Runs another process in a running container. NOT_FOUND if the container does not run; RUNTIME_ERROR if the process cannot
-   * be started; INVALID_ARGUMENT for an unknown user. An abort kills the process.
+   * Runs another process in a running container. NOT_FOUND if the container is not running; RUNTIME_ERROR if the
+   * process cannot be started; INVALID_ARGUMENT for an unknown user. An abort kills the process.
    */
   exec(id: string, request: ExecRequest, signal: AbortSignal): Promise<ExecResult>;
-  /** Kills the container if it runs and removes it with its snapshot. The log stays until `removeLogs`. */
+  /** Kills the container if it is running, and removes it with its snapshot. The log stays until `removeLogs`. */
   remove(id: string, signal: AbortSignal): Promise<void>;
   list(signal: AbortSignal): Promise<readonly ContainerState[]>;
-  /** Undefined if the container has ended. */
+  /** Undefined if the container has exited. */
   stats(container: Pick<ContainerState, 'id' | 'pid'>): ContainerStats | undefined;
   /**
    * Reports each exit at least once, including those during a lost connection to the runtime, but none of an earlier container

@@ -5,13 +5,13 @@ import type { ImageInfo } from '#proto';
 export interface PruneRequest {
   /** Digests and names that services need. */
   readonly needed: readonly string[];
-  /** Images of the tasks of this host. */
+  /** Images used by this host's tasks. */
   readonly inUse: readonly string[];
   readonly isAll: boolean;
   /** Only images that were last used before this; 0 = all. */
   readonly untilMs: Ms;
   readonly isDryRun: boolean;
-  /** Stops when the disk use is at most this; 0 = removes all. */
+  /** Stops when disk usage is at most this; 0 = removes all. */
   readonly diskPercent: number;
   /** For the log and metrics. */
   readonly cause: 'request' | 'disk' | 'age';

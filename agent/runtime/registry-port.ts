@@ -1,8 +1,8 @@
 import type { RegistryLogin } from '#proto';
 
-/** Access to registries, as a port. */
+/** Port for registry access. */
 export interface Registries {
-  /** Replaces the credentials of the cluster, which are kept in memory only. */
+  /** Replaces the cluster's credentials, which are kept in memory only. */
   setLogins(logins: readonly RegistryLogin[]): void;
   /** Resolves when the registry accepts the credentials. REGISTRY_UNAUTHORIZED, REGISTRY_UNAVAILABLE. */
   checkLogin(login: RegistryLogin, signal: AbortSignal): Promise<void>;

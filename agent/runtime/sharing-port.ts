@@ -1,9 +1,9 @@
-/** Exchange of image layers between nodes, as a port. */
+/** Port for exchanging image layers between nodes. */
 import type { FindBlobRequest, FindBlobResponse, StreamHello } from '#proto';
 import type { NodeStream } from '#proto';
 import type { StreamHandler } from '../streams/stream-server.ts';
 
-/** The way to other nodes. */
+/** Finds and connects to other nodes. */
 export interface PeerLink {
   /** Asks the leader. */
   find(request: FindBlobRequest, signal: AbortSignal): Promise<FindBlobResponse>;

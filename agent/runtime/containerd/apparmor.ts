@@ -50,7 +50,7 @@ export function defaultProfile({ agentProfile, hasAbi3, hasBase }: ProfileHost):
   ];
   return [
     ...(hasAbi3 ? ['abi <abi/3.0>,'] : []),
-    // The abstraction needs the variables of the host.
+    // The abstraction needs the host's variables.
     ...(hasBase ? ['#include <tunables/global>'] : []),
     `profile "${defaultProfileName}" flags=(attach_disconnected,mediate_deleted) {`,
     ...rules.map((rule) => `  ${rule}`),

@@ -1,4 +1,4 @@
-/** First processes of containers whose input and output are those of a client. */
+/** Main processes of containers whose input and output are attached to a client. */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '#lib';
@@ -10,7 +10,7 @@ import type { ContainerdConnection } from './connection-io.ts';
 import type { LogTargets } from './logs-io.ts';
 import { Pipes } from './pipes-io.ts';
 
-/** For the client to connect: then the process is ended, or its output is dropped if it has ended itself. */
+/** Time for the client to attach. Afterwards the process is stopped, or its output is dropped if it has exited. */
 const claimDeadlineMs: Ms = 60_000;
 
 export interface AttachedContainersOptions {
@@ -20,7 +20,7 @@ export interface AttachedContainersOptions {
 }
 
 interface Entry {
-  /** Of the container's log, which also gets the output. */
+  /** The container's log files, which also get the output. */
   readonly logs: LogTargets;
   readonly pipes: Pipes;
   process?: AttachedProcess;
@@ -39,7 +39,7 @@ export class AttachedContainers {
     this.#shell = shell;
   }
 
-  /** What the shim connects the process with. */
+  /** Creates the pipes that the shim connects to the process. */
   async prepare(id: string, isTerminal: boolean, logs: LogTargets): Promise<Pipes['paths']> {
     await this.failed(id);
     const { pipeFolder, clock } = this.#options;
@@ -49,7 +49,7 @@ export class AttachedContainers {
     return pipes.paths;
   }
 
-  /** The start did not succeed. */
+  /** Cleans up after a failed start. */
   async failed(id: string): Promise<void> {
     const entry = this.#entries.get(id);
     if (entry === undefined || entry.process !== undefined) return;
@@ -114,7 +114,7 @@ export class AttachedContainers {
 const connected = (): ClusterError =>
   new ClusterError('FAILED_PRECONDITION', 'another client is connected to the container');
 
-/** Appends to the log what passes. */
+/** Passes the bytes through and appends them to the log. */
 async function* copied(
   source: AsyncIterable<Uint8Array>,
   path: string,
@@ -122,7 +122,7 @@ async function* copied(
   const log = await open(path, 'a', 0o600);
   try {
     for await (const bytes of source) {
-      // A full disk must not end the process.
+      // A full disk must not stop the process.
       await log.appendFile(bytes).catch(() => undefined);
       yield bytes;
     }

@@ -1,4 +1,4 @@
-/** A process in a container that is connected to a client: through named pipes, which the shim copies from and to. */
+/** A container process attached to a client through named pipes, which the shim copies to and from. */
 import type { Socket } from 'node:net';
 import * as wire from '#proto/containerd';
 import type { Method } from '#proto';
@@ -14,12 +14,12 @@ import type { Pipes } from './pipes-io.ts';
 import { signalNumber } from './signals.ts';
 
 const callMs: Ms = 15_000;
-/** From SIGHUP to SIGKILL for a process whose client has left. */
+/** From SIGHUP to SIGKILL for a process whose client has disconnected. */
 const hangUpMs: Ms = 10_000;
-/** After the exit, children may keep the output open: it ends when nothing comes for this long. */
-const lastWordsMs: Ms = 3_000;
+/** After the exit, children may keep the output open: it is closed after this long without data. */
+const outputDrainMs: Ms = 3_000;
 
-/** `execId` empty = the first process of the container. */
+/** `execId` empty = the container's main process. */
 export interface ProcessTarget {
   readonly containerId: string;
   readonly execId: string;
@@ -56,7 +56,7 @@ export class AttachedProcess implements RunningProgram {
 
   async endInput(): Promise<void> {
     const { pipes, target } = this.#options;
-    // The end of a terminal's input would end the terminal.
+    // Closing a terminal's input would close the terminal.
     if (pipes.isTerminal || !pipes.hasInput) return;
     await pipes.endInput();
     await this.#call(wire.TasksService.closeIO, { ...target, stdin: true });
@@ -77,7 +77,7 @@ export class AttachedProcess implements RunningProgram {
     return this.#closed;
   }
 
-  /** The process may have ended meanwhile. */
+  /** Ignores the error if the process has already exited. */
   async #call<Request>(method: Method<Request, unknown>, request: Request): Promise<void> {
     const call = this.#options.containerd.call(method, request, { deadlineMs: callMs });
     const isGone = (error: unknown): boolean =>
@@ -97,7 +97,7 @@ export class AttachedProcess implements RunningProgram {
     const { pipes, target } = this.#options;
     try {
       if (!this.#hasExited) await this.#hangUp();
-      // That of the container is deleted by the owner of the container.
+      // The container's main process is deleted by the container's owner.
       if (target.execId !== '')
         await this.#call(wire.TasksService.deleteProcess, target).catch(() => undefined);
     } finally {
@@ -107,7 +107,7 @@ export class AttachedProcess implements RunningProgram {
 
   async #hangUp(): Promise<void> {
     const { pipes, clock, target, pid } = this.#options;
-    // What it still prints is dropped, so that it does not wait for that.
+    // Discard further output, so that the process does not block on writing it.
     pipes.drain();
     await this.signal('SIGHUP').catch(() => undefined);
     const timer = clock.after(hangUpMs, () => {
@@ -118,7 +118,7 @@ export class AttachedProcess implements RunningProgram {
   }
 }
 
-/** Everything that was written until the exit, and what children still write without a longer pause. */
+/** Yields everything written before the exit, then what children write until they go quiet. */
 async function* untilSilent(
   socket: Socket | undefined,
   exited: Promise<unknown>,
@@ -135,13 +135,13 @@ async function* untilSilent(
   exited.then(setExited, setExited);
   for (;;) {
     const next = chunks.next();
-    // Not a race with `exited`, which would keep some memory for each piece until the exit.
+    // Not a race with `exited`, which would retain some memory for each chunk until the exit.
     const first = new Promise<void>((resolve) => (wake = resolve));
     next.then(wake, wake);
     if (!hasExited) await first;
     const silence = Promise.withResolvers<undefined>();
     const timer = hasExited
-      ? clock.after(lastWordsMs, () => silence.resolve(undefined))
+      ? clock.after(outputDrainMs, () => silence.resolve(undefined))
       : undefined;
     const result = await Promise.race([next, silence.promise]);
     timer?.cancel();

@@ -19,7 +19,7 @@ export const defaultCapabilities: readonly string[] = [
   'CAP_SYS_CHROOT',
 ];
 
-/** Every capability of Linux 5.9 and later, by their numbers. */
+/** Every capability of Linux 5.9 and later, in numeric order. */
 export const allCapabilities: readonly string[] = [
   'CAP_CHOWN',
   'CAP_DAC_OVERRIDE',

@@ -3,7 +3,7 @@ import { ClusterError } from '#lib';
 import type { ContainerPlan } from '../port.ts';
 import type { HostDevice, OciDeviceRule, OciResources } from './oci-types.ts';
 
-/** Default limit for processes of a container. */
+/** Default limit on a container's processes. */
 export const defaultPidsMax = 4_096;
 
 const cpuPeriodMicros = 100_000;
@@ -32,7 +32,7 @@ const devices: readonly OciDeviceRule[] = [
 ];
 
 /**
- * A limit of 0 means no limit. `allowed`: devices of the host that the container gets. FAILED_PRECONDITION for a swap limit
+ * A limit of 0 means no limit. `allowed`: host devices that the container gets. FAILED_PRECONDITION for a swap limit
  * if the kernel does not support it.
  */
 export function cgroupResources(

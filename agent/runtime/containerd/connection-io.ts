@@ -7,7 +7,7 @@ import type { Method } from '#proto';
 export interface ConnectionOptions {
   /** Path of the unix socket, e.g. /run/containerd/containerd.sock. */
   readonly socketPath: string;
-  /** The containerd namespace of all objects of Tessera. */
+  /** The containerd namespace for all Tessera objects. */
   readonly namespace: string;
 }
 
@@ -19,10 +19,10 @@ export interface ContainerdCallOptions {
   readonly lease?: string | undefined;
 }
 
-/** Default deadline of a call: tasks.Create with a loaded disk is the slowest. */
+/** Default deadline of a call: tasks.Create on a busy disk is the slowest. */
 export const callDeadlineMs = 60_000;
 
-/** Size limit of messages from containerd: a list of some thousand containers with their specs. */
+/** Size limit of messages from containerd: a list of a few thousand containers with their specs. */
 const receiveBytesMax = 64 << 20;
 
 /** The gRPC status code of an error from containerd; -1 for other errors. */
@@ -48,7 +48,7 @@ export async function unless(
   }
 }
 
-/** Rejections are `ClusterError`s as rpc-io.ts maps them; RUNTIME_UNAVAILABLE if containerd does not answer. */
+/** Rejections are `ClusterError`s as rpc-io.ts maps them; RUNTIME_UNAVAILABLE if containerd does not respond. */
 export class ContainerdConnection {
   readonly namespace: string;
   readonly #client: grpc.Client;

@@ -1,22 +1,22 @@
-/** Waits for the moment when the OCI runtime's init process executes the program of the container. */
+/** Waits until the OCI runtime's init process executes the container's program. */
 import { readFile } from 'node:fs/promises';
 import { sleep } from '#lib';
 import type { Clock } from '#lib';
 
-const lookEveryMs = 2;
+const pollMs = 2;
 const waitMsMax = 500;
-/** Names of the first process before it executes the program: `runc:[2:INIT]`, `crun`. */
+/** Names of the main process before it executes the program: `runc:[2:INIT]`, `crun`. */
 const runtimeNames = /^(?:runc|crun)/;
 
 /**
- * Resolves once the process has executed the program. With an earlier signal runc's init exits with code 2 whatever the
- * signal was, and crun ignores it.
+ * Resolves once the process has executed the program. If signalled earlier, runc's init exits with code 2 regardless of
+ * the signal, and crun ignores it.
  */
 export async function waitForExec(pid: number, clock: Clock, signal: AbortSignal): Promise<void> {
   const endMs = clock.monotonic() + waitMsMax;
   while (clock.monotonic() < endMs) {
     const name = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '');
     if (!runtimeNames.test(name)) return;
-    await sleep(clock, lookEveryMs, signal);
+    await sleep(clock, pollMs, signal);
   }
 }

@@ -23,7 +23,7 @@ export interface Prepared {
   readonly mounts: readonly wire.Mount[];
   readonly tty: boolean;
   readonly isAttached: boolean;
-  /** Of the client's terminal, for the first moment. */
+  /** The initial size of the client's terminal. */
   readonly terminal: TerminalSize | undefined;
 }
 

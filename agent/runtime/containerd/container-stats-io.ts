@@ -1,10 +1,10 @@
-/** What a container uses, as the kernel counts it in its cgroup and for its network devices. */
+/** A container's resource usage, from the kernel's cgroup and network device counters. */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerStats } from '../port.ts';
 import { cgroupVersion } from './host-info-io.ts';
 
-/** The largest limit of cgroups v1 stands for none. */
+/** In cgroups v1, the largest limit means unlimited. */
 const noLimitFrom = 2 ** 62;
 
 interface Roots {
@@ -15,7 +15,7 @@ const hostRoots: Roots = { cgroups: '/sys/fs/cgroup', processes: '/proc' };
 
 type ReadFile = (path: string) => string;
 
-/** Undefined if the container has ended. */
+/** Undefined if the container has exited. */
 export function containerStats(
   cgroupPath: string,
   pid: number,
@@ -71,14 +71,14 @@ function fromControllers(path: string, read: ReadFile): FromCgroup | undefined {
   };
 }
 
-/** Of a file with lines of a name and a number. */
+/** Reads a field from a file of `name number` lines. */
 const fieldOf = (text: string, name: string): number =>
   Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0);
 
 const sumOf = (text: string, pattern: RegExp): number =>
   text.matchAll(pattern).reduce((sum, [, bytes]) => sum + Number(bytes), 0);
 
-/** Through all devices but the loopback. */
+/** Traffic on all devices except loopback. */
 function traffic(
   processes: string,
   pid: number,
@@ -97,7 +97,7 @@ function traffic(
       sentBytes += fields[8] ?? 0;
     }
   } catch {
-    // The process has ended.
+    // The process has exited.
   }
   return { receivedBytes, sentBytes };
 }

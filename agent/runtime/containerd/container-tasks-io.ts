@@ -7,7 +7,7 @@ import type { Prepared } from './container-objects-io.ts';
 import type { LogTargets } from './logs-io.ts';
 import { shortReason } from './states.ts';
 
-/** Deadline for a container to end after SIGKILL. */
+/** Deadline for a container to exit after SIGKILL. */
 const killDeadlineMs = 15_000;
 export const killSignal = 9;
 
@@ -18,7 +18,7 @@ export class ContainerTasks {
     this.#containerd = containerd;
   }
 
-  /** Returns the pid, also if it is running already. IN_USE; RUNTIME_ERROR with the error of the OCI runtime. */
+  /** Returns the pid, even if it is already running. IN_USE; RUNTIME_ERROR with the OCI runtime's error. */
   async start(
     id: string,
     prepared: Prepared,
@@ -35,7 +35,7 @@ export class ContainerTasks {
     try {
       await this.#containerd.call(create, request, { signal });
     } catch (error) {
-      // containerd needs some 2 s to clean up a task whose caller disappeared during its creation.
+      // containerd needs about 2 s to clean up a task whose caller disappeared during its creation.
       if (/\bmkdir \S+: file exists/.test(messageOf(error)))
         throw new ClusterError(
           'IN_USE',
@@ -82,7 +82,7 @@ export class ContainerTasks {
     return new Map(tasks.map((task) => [task.id || task.containerId, task]));
   }
 
-  /** To the first process; when that ends, its whole pid namespace does. */
+  /** Signals the main process; when that exits, the kernel kills the rest of its pid namespace. */
   async kill(id: string, number: number, signal: AbortSignal): Promise<void> {
     const { kill } = wire.TasksService;
     const request = wire.KillRequest.create({ containerId: id, signal: number });
@@ -92,8 +92,8 @@ export class ContainerTasks {
   }
 
   /**
-   * Kills the container if it runs. If its shim has ended, waits until containerd has cleaned up. DEADLINE_EXCEEDED if the
-   * kernel does not end the process.
+   * Kills the container if it is running. If its shim has exited, waits until containerd has cleaned up.
+   * DEADLINE_EXCEEDED if the process survives SIGKILL.
    */
   async remove(id: string, signal: AbortSignal): Promise<void> {
     if (await this.#delete(id, signal)) return;
@@ -102,7 +102,7 @@ export class ContainerTasks {
     const call = { signal, deadlineMs: killDeadlineMs };
     await unless(isNotFound, this.#containerd.call(wait, { containerId: id, execId: '' }, call));
     if (await this.#delete(id, signal)) return;
-    throw new ClusterError('RUNTIME_ERROR', `container ${id} does not exit`);
+    throw new ClusterError('RUNTIME_ERROR', `container ${id} did not exit`);
   }
 
   /** False if it is still running. */

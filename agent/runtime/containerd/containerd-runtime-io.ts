@@ -61,9 +61,9 @@ export interface ContainerdRuntimeOptions {
   readonly cgroupParent: string;
   /** Path of the OCI runtime; undefined = containerd's default. */
   readonly ociRuntime: string | undefined;
-  /** A directory of the agent, for private mounts. */
+  /** An agent directory for private mounts. */
   readonly mountPoint: string;
-  /** A directory of the agent, for the output of processes started by `exec`. */
+  /** An agent directory for the output of processes started by `exec`. */
   readonly pipeFolder: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -88,7 +88,7 @@ export class ContainerdRuntime implements Runtime {
   readonly #attached: AttachedContainers;
   readonly #seconds: Histogram;
   #features: Promise<HostFeatures> | undefined;
-  /** From create to start. */
+  /** Kept from `create` until `start`. */
   readonly #prepared = new Map<string, Prepared>();
   /** Pids of containers that have not received a signal yet. */
   readonly #unsignalled = new Map<string, number>();
@@ -262,7 +262,7 @@ export class ContainerdRuntime implements Runtime {
     await this.#options.logs.remove(id);
   }
 
-  /** Once, before the first `create`: creates the namespace and removes remains of a crashed agent. */
+  /** Call once, before the first `create`: creates the namespace and removes a crashed agent's leftovers. */
   async sweep(signal: AbortSignal): Promise<void> {
     await this.images.ensureNamespace(signal);
     await this.#objects.sweep(signal);
@@ -303,7 +303,7 @@ export class ContainerdRuntime implements Runtime {
     const { id, labels } = container;
     this.#labels.set(id, labels);
     this.#shims.created(id);
-    // The list may miss a container that was being started meanwhile: query it separately.
+    // The list may miss a container that was starting at that moment: query it separately.
     const isLost = listed === undefined && !this.#prepared.has(id) && logs.wasOpened(id);
     const process = isLost ? await this.#tasks.find(id, signal) : listed;
     const state = stateOf(container, process, isLost);

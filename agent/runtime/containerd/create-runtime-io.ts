@@ -22,14 +22,14 @@ export interface CreateRuntimeOptions {
   readonly namespace?: string;
   /** Logs are in its subfolder `logs`. */
   readonly dataDir: string;
-  /** Parent of every container's cgroup; default `/tessera`. Two agents on one machine need two. */
+  /** Parent of every container's cgroup; default `/tessera`. Two agents on one machine need different ones. */
   readonly cgroupParent?: string;
   /** OCI runtime by name or path; default crun if it works on this host, else runc. */
   readonly ociRuntime?: string;
   /** Size limit per log stream of a container; default 30 MiB. */
   readonly logBytesMax?: number;
   /**
-   * Settings of registries (registry-config-io.ts); default `<dataDir>/certs.d` and
+   * Registry settings (registry-config-io.ts); default `<dataDir>/certs.d` and
    * `/etc/tessera/certs.d`.
    */
   readonly registryFolders?: readonly string[];
@@ -47,7 +47,7 @@ export interface RunningRuntime {
   stop(): Promise<void>;
 }
 
-/** RUNTIME_UNAVAILABLE if containerd does not answer. */
+/** RUNTIME_UNAVAILABLE if containerd does not respond. */
 export async function createContainerdRuntime(
   options: CreateRuntimeOptions,
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** Runs further processes in running containers, with limits for their time and output. */
+/** Runs additional processes in running containers, with time and output limits. */
 import { constants, existsSync, openSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
@@ -17,9 +17,9 @@ import { newExecId, processSpec } from './process-spec-io.ts';
 import type { FirstProcesses, ProcessSpec } from './process-spec-io.ts';
 import { shortReason } from './states.ts';
 
-/** For containerd to answer after the process has been killed. */
+/** Time for containerd to respond after the process has been killed. */
 const cleanupMs = 15_000;
-/** For containerd to show that it works. */
+/** Timeout for checking that containerd responds. */
 const answerMs = 5_000;
 
 export class ContainerExec {
@@ -45,7 +45,7 @@ export class ContainerExec {
     this.#log = log;
   }
 
-  /** Kills what an earlier agent has left running, and removes its pipes, whose names say what it was. */
+  /** Kills processes that an earlier agent left running, and removes their pipes, whose names identify them. */
   async sweep(): Promise<void> {
     for (const name of await readdir(this.#folder).catch(() => [])) {
       const parts = /^(.+)\.((?:exec|first)-\d+-\d+)\.out$/.exec(name);
@@ -57,7 +57,7 @@ export class ContainerExec {
       const call = { deadlineMs: cleanupMs };
       if (execId !== '') {
         const found = await this.#containerd.call(get, target, call).catch(() => undefined);
-        // Never the first process of the container.
+        // Never the container's main process.
         if (found?.process?.id === execId) killTree(containerId, found.process.pid);
       }
       const killed = this.#containerd.call(
@@ -65,7 +65,7 @@ export class ContainerExec {
         { ...target, signal: killSignal, all: false },
         call,
       );
-      // It has ended, or its container has.
+      // The process or its container may have exited.
       await killed.catch(() => undefined);
       if (execId !== '')
         await this.#containerd.call(deleteProcess, target, call).catch(() => undefined);
@@ -75,7 +75,7 @@ export class ContainerExec {
       if (!(await this.#isInUse(name))) await rm(join(this.#folder, name), { force: true });
   }
 
-  /** A process with a key continues without the agent, which reads from the pipe again later. */
+  /** A process with a key keeps running without the agent, which resumes reading its pipe later. */
   async #isInUse(name: string): Promise<boolean> {
     const [, containerId = '', execId = ''] = /^(.+)\.(once-[^.]+)\.(?:out|err)$/.exec(name) ?? [];
     if (execId === '') return false;
@@ -87,8 +87,8 @@ export class ContainerExec {
   }
 
   /**
-   * `own`: unset = as the first process. NOT_FOUND if the container does not run; RUNTIME_ERROR, also if only this container
-   * starts or ends no process in time.
+   * `own`: unset = the main process's spec. NOT_FOUND if the container is not running; RUNTIME_ERROR, also if containerd
+   * responds but cannot start or stop a process in this container in time.
    */
   async run(
     id: string,
@@ -120,7 +120,7 @@ export class ContainerExec {
         const exitCode = await this.#runToEnd(target, pid, request, signal);
         return { exitCode, output: await output.read() };
       } finally {
-        // One that cannot be killed stays, and its container as well.
+        // A process that cannot be killed remains, and so does its container.
         if (!isLeft) await this.#discard(target);
       }
     } catch (error) {
@@ -146,11 +146,11 @@ export class ContainerExec {
     );
   }
 
-  /** The pid of a process that an earlier call has started, also if it has ended. */
+  /** The pid of a process that an earlier call started, even if it has exited. */
   async #joined(target: Target, signal: AbortSignal): Promise<number | undefined> {
     const known = await this.#find(target, signal);
     if (known === undefined || known.status !== wire.ProcessStatus.CREATED) return known?.pid;
-    // Its start was interrupted or has failed: another one would end the shim, and so the container.
+    // Its start was interrupted or failed: a second start would crash the shim, and with it the container.
     await this.#delete(target);
     return undefined;
   }
@@ -165,19 +165,19 @@ export class ContainerExec {
     }
   }
 
-  /** Removes a process that has ended; its result counts in any case. */
+  /** Removes an exited process; its result is valid even if that fails. */
   async #discard(target: Target): Promise<void> {
     try {
       await this.#delete(target);
     } catch (error) {
-      // It goes with its container. Debug: while containerd is down, each health check gets here.
+      // It is removed with its container. Debug level: while containerd is down, every health check gets here.
       const { containerId: container, execId } = target;
       const err = messageOf(error);
-      this.#log.debug('an ended process was not removed', { container, execId, err });
+      this.#log.debug('an exited process was not removed', { container, execId, err });
     }
   }
 
-  /** Closes its pipes too. Without a signal, which may be aborted. */
+  /** Closes its pipes too. Takes no signal, since the caller's may be aborted. */
   async #delete(target: Target): Promise<void> {
     const { deleteProcess } = wire.TasksService;
     const call = { deadlineMs: cleanupMs };
@@ -239,7 +239,7 @@ interface Target {
   readonly execId: string;
 }
 
-/** With its descendants, which would otherwise go on running. False if it is not in the container. */
+/** Kills a process and its descendants, which would otherwise keep running. False if it is not in the container. */
 export function killTree(containerId: string, pid: number): boolean {
   try {
     if (!isIn(readFileSync(`/proc/${pid}/cgroup`, 'utf8'), containerId)) return false;
@@ -268,7 +268,7 @@ function signalIfThere(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // It has ended meanwhile.
+    // It has already exited.
   }
 }
 
@@ -277,19 +277,19 @@ interface Output {
   readonly targets: { readonly stdout: string; readonly stderr: string };
   /** Resolves once the writers have closed the pipes. */
   read(): Promise<string>;
-  /** `isKept`: the pipes stay. */
+  /** `isKept`: do not remove the pipes. */
   close(isKept: boolean): Promise<void>;
 }
 
 /** Children that were left behind may keep the pipes open. */
-const lastWordsMs = 100;
+const outputDrainMs = 100;
 
 /** Keeps the first `bytesMax` bytes and discards the rest, so that the writers never wait. */
 async function openOutput(prefix: string, shell: Shell, bytesMax: number): Promise<Output> {
-  // One for each: the shim opens and closes them independently, and a pipe without a writer ends.
+  // One pipe per stream: the shim opens and closes them independently, and a pipe without a writer reaches EOF.
   const targets = { stdout: `${prefix}.out`, stderr: `${prefix}.err` };
   const paths = Object.values(targets);
-  // Those of a process that runs once may be left from an earlier agent.
+  // The pipes of a run-once process may be left over from an earlier agent.
   const missing = paths.filter((path) => !existsSync(path));
   const { exitCode, stderr } = await shell.run(['mkfifo', '-m', '600', ...missing]);
   if (exitCode !== 0 && missing.length > 0)
@@ -313,7 +313,7 @@ async function openOutput(prefix: string, shell: Shell, bytesMax: number): Promi
   return {
     targets,
     async read() {
-      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, lastWordsMs))]);
+      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, outputDrainMs))]);
       return Buffer.concat(parts).toString('utf8');
     },
     async close(isKept) {

@@ -8,7 +8,7 @@ type ProcessSpec = OciSpec['process'];
 
 const nameOf = (entry: string): string => entry.split('=', 1)[0] ?? '';
 
-/** The spec of a process that joins a container: as the first one, with the differences that were asked for. Pure. */
+/** The spec of an exec process: the main process's spec with the requested changes. Pure. */
 export function processFor(
   first: ProcessSpec,
   request: ExecProcess,
@@ -22,7 +22,7 @@ export function processFor(
       `working directory '${workingDirectory}' is not an absolute path`,
     );
   const defaults = terminal === undefined ? [] : ['TERM=xterm'];
-  // The last of each name counts. HOME of another user is set by the OCI runtime.
+  // The last value of a name takes precedence. For another user, the OCI runtime sets HOME.
   const inherited = user === '' ? first.env : first.env.filter((one) => nameOf(one) !== 'HOME');
   const env = new Map([...defaults, ...inherited, ...added].map((one) => [nameOf(one), one]));
   const own = user === '' ? first.user : resolveUser(user, [], files);

@@ -1,18 +1,18 @@
-/** Waits for the end of a process. Its shim keeps running while containerd is restarted. */
+/** Waits for a process to exit. Its shim keeps running while containerd is restarted. */
 import { TasksService } from '#proto/containerd';
 import { hasCode, sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
 import type { ContainerdCallOptions, ContainerdConnection } from './connection-io.ts';
 
-/** How long containerd may be away. */
-const awayMsMax: Ms = 60_000;
+/** How long containerd may be unavailable. */
+const downtimeMsMax: Ms = 60_000;
 const retryMs: Ms = 200;
-/** A call to a containerd that is away fails before this. */
+/** A call to an unavailable containerd fails within this time. */
 const connectMsMax: Ms = 2_000;
 
 interface Target {
   readonly containerId: string;
-  /** Empty = the first process of the container. */
+  /** Empty = the container's main process. */
   readonly execId: string;
 }
 
@@ -30,7 +30,7 @@ export async function exitCodeOf(
     } catch (error) {
       const nowMs = clock.monotonic();
       if (nowMs - beganMs > connectMsMax) answeredMs = nowMs;
-      if (!hasCode(error, 'RUNTIME_UNAVAILABLE') || nowMs - answeredMs > awayMsMax) throw error;
+      if (!hasCode(error, 'RUNTIME_UNAVAILABLE') || nowMs - answeredMs > downtimeMsMax) throw error;
       await sleep(clock, retryMs, options.signal);
     }
   }

@@ -1,5 +1,5 @@
 /**
- * Reports each exit of a container at least once: from containerd's event stream, and after each (re)connection from the list
+ * Reports each container exit at least once: from containerd's event stream, and after each (re)connection from the list
  * of tasks, for events that were missed.
  */
 import { Any, EventsService, TaskExit } from '#proto/containerd';
@@ -41,7 +41,7 @@ export async function watchExits(
       await watchOnce(options, handler, signal);
     } catch (error) {
       if (signal.aborted) return;
-      log.warn('event stream of containerd closed, reconnecting', { err: error });
+      log.warn('containerd event stream closed, reconnecting', { err: error });
     }
     if (clock.monotonic() - startedMs > retry.maxMs) failures = 0;
     await sleep(clock, backoffMs(retry, failures++, random), signal).catch(() => undefined);

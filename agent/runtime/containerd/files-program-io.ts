@@ -1,4 +1,4 @@
-/** Copies of files out of and into a container, as programs. */
+/** Copies files out of and into a container, through the `RunningProgram` interface. */
 import { PassThrough } from 'node:stream';
 import { packFiles, unpackFiles } from '#lib/archive-io';
 import type { RootFolder } from '#lib/archive-io';
@@ -7,7 +7,7 @@ import type { RunningProgram } from '../program-port.ts';
 
 const notesMax = 20;
 
-/** Lines about files that were left out. */
+/** Messages about skipped files. */
 class Notes {
   readonly #lines: string[] = [];
   #more = 0;
@@ -19,7 +19,7 @@ class Notes {
 
   async *after(done: Promise<unknown>): AsyncGenerator<Uint8Array> {
     await done.catch(() => undefined);
-    const more = this.#more === 0 ? [] : [`${this.#more} more files left out`];
+    const more = this.#more === 0 ? [] : [`${this.#more} more files skipped`];
     for (const line of [...this.#lines, ...more]) yield Buffer.from(`${line}\n`);
   }
 }
@@ -52,7 +52,7 @@ export async function readFiles(root: RootFolder, request: ReadFiles): Promise<R
   };
 }
 
-/** As `readFiles`. */
+/** Like `readFiles`. */
 export async function writeFiles(root: RootFolder, request: WriteFiles): Promise<RunningProgram> {
   const notes = new Notes();
   const { path } = request;

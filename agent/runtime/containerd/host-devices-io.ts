@@ -1,4 +1,4 @@
-/** Device nodes of the host for a container: those of `--device`, or all with `--privileged`. */
+/** Host device nodes for a container: those given with `--device`, or all with `--privileged`. */
 import { lstatSync, readdirSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import type { HostDevice } from './oci-types.ts';
 const ownOfContainers = new Set(['pts', 'shm', 'fd', 'mqueue', 'console', 'ptmx', '.udev']);
 const allAccess = 'rwm';
 
-/** INVALID_SPEC for a path that is neither a device nor a directory with devices. UNAVAILABLE if it does not answer. */
+/** INVALID_SPEC for a path that is neither a device nor a directory with devices. UNAVAILABLE if its file system hangs. */
 export async function hostDevices(
   mappings: readonly DeviceMapping[],
   isPrivileged: boolean,
@@ -40,7 +40,7 @@ function devicesAt(source: string, target: string, access: string): readonly Hos
   throw new ClusterError('INVALID_SPEC', `--device ${source}: no such device on this node`);
 }
 
-/** Without symbolic links: their targets are included themselves, or were not requested. */
+/** Skips symbolic links: their targets are included themselves, or were not requested. */
 function devicesIn(folder: string, target: string, access: string): readonly HostDevice[] {
   return readdirSync(folder)
     .filter((name) => folder !== '/dev' || !ownOfContainers.has(name))
@@ -61,7 +61,7 @@ function deviceOf(stat: Stats, path: string, access: string): readonly HostDevic
       node: {
         path,
         type: stat.isBlockDevice() ? 'b' : 'c',
-        // As major() and minor() of the C library.
+        // Like the C library's major() and minor().
         major: (rdev >>> 8) & 0xfff,
         minor: (rdev & 0xff) | ((rdev >>> 12) & 0xfff00),
         fileMode: mode & 0o777,

@@ -24,7 +24,7 @@ export async function readHostFeatures(ociRuntime: string | undefined): Promise<
     hasSeccomp: hasSeccomp(),
     hasSwapLimit: hasSwapLimit(),
     canBindReadOnlyRecursively:
-      isAtLeast(os.release(), 5, 12) && (await knowsRecursiveReadOnly(ociRuntime ?? 'runc')),
+      isAtLeast(os.release(), 5, 12) && (await supportsRecursiveReadOnly(ociRuntime ?? 'runc')),
     capabilities: ownCapabilities(),
     maskedPaths: thermalPaths(),
   };
@@ -52,14 +52,14 @@ function thermalPaths(root = '/sys/devices/system/cpu'): readonly string[] {
 }
 
 /** Older versions of crun support the mount option but not the command that lists features. */
-async function knowsRecursiveReadOnly(program: string): Promise<boolean> {
+async function supportsRecursiveReadOnly(program: string): Promise<boolean> {
   const { exitCode, stdout } = await runCommand([program, 'features']);
   if (exitCode === 0) return stdout.includes('"rro"');
   const version = /^crun version (\S+)/m.exec((await runCommand([program, '--version'])).stdout);
   return version?.[1] !== undefined && isAtLeast(version[1], 1, 8);
 }
 
-/** `version` as in "5.12.3-amd64". */
+/** `version`: e.g. "5.12.3-amd64". */
 function isAtLeast(version: string, major: number, minor: number): boolean {
   const [ownMajor = 0, ownMinor = 0] = version.split('.').map((part) => Number.parseInt(part, 10));
   return ownMajor > major || (ownMajor === major && ownMinor >= minor);

@@ -11,7 +11,7 @@ import type { Mount } from '#proto/containerd';
 const fileBytesMax = 1 << 20;
 const linkHopsMax = 16;
 
-/** The layers of a snapshot's mount, topmost first; empty for other mounts than overlay and bind. */
+/** The layers of a snapshot's mount, topmost first; empty for mounts other than overlay and bind. */
 export function layersOf(mounts: readonly Mount[]): readonly string[] {
   const [mount] = mounts;
   if (mounts.length !== 1 || mount === undefined) return [];
@@ -49,7 +49,7 @@ async function find(
 }
 
 export interface ImagePath {
-  /** Path segments from the image's root on, with links resolved. */
+  /** Path segments from the image's root, with links resolved. */
   readonly parts: readonly string[];
   /** Path on the host, in one of the layers. */
   readonly path: string;

@@ -1,4 +1,4 @@
-/** The init program of the host that `--init` runs as first process of a container. It must be statically linked. */
+/** The host's init program, which `--init` runs as a container's PID 1. It must be statically linked. */
 import { closeSync, openSync, readSync, realpathSync } from 'node:fs';
 import { ClusterError } from '#lib';
 import type { ContainerPlan } from '../port.ts';

@@ -69,7 +69,7 @@ export function decodeMarks(bytes: Uint8Array): readonly LogMark[] {
 /** Readers decode the whole index. */
 export const marksMax = 16_384;
 
-/** Without some of the older marks if there are too many: the times of old lines get less exact. */
+/** Drops some older marks if there are too many, which makes the times of old lines less precise. */
 export function thinned(marks: readonly LogMark[]): readonly LogMark[] {
   if (marks.length < marksMax) return marks;
   const older = marks.length - marksMax / 2;

@@ -37,9 +37,9 @@ const scanEveryMs = 50;
 /** After this long without output the folder is watched instead of scanned. */
 const quietMs = 1_000;
 const blockBytes = 4_096;
-/** Smaller steps back of the clock do not matter. */
+/** Smaller backward jumps of the clock are ignored. */
 const clockBackMs = 10_000;
-/** The output of a container may come this long after its exit. */
+/** A container's output may arrive up to this long after its exit. */
 const lastOutputMs = 10_000;
 
 interface LogFile {
@@ -48,14 +48,14 @@ interface LogFile {
   /** End of the indexed part. */
   sizeBytes: number;
   last: LogMark | undefined;
-  /** Of the index. */
+  /** Number of marks in the index. */
   markCount: number;
   /** The end of the index may be incomplete: a crash or a full disk cut a write off. */
   isTorn: boolean;
   isShrinking: boolean;
-  /** Its container runs. */
+  /** Its container is running. */
   isLive: boolean;
-  /** When that changed, monotonic. */
+  /** When `isLive` last changed (monotonic clock). */
   sinceMs: number;
 }
 
@@ -63,7 +63,7 @@ export class LogKeeper {
   readonly #options: LogKeeperOptions;
   readonly #marksFolder: string;
   readonly #files = new Map<string, LogFile>();
-  /** Those that are scanned: a host may have thousands of logs of containers that have ended. */
+  /** The files that are scanned: a host may have thousands of logs of exited containers. */
   readonly #growing = new Set<string>();
   readonly #listeners = new Set<() => void>();
   #watcher: FSWatcher | undefined;
@@ -76,7 +76,7 @@ export class LogKeeper {
     this.#marksFolder = join(options.folder, 'marks');
   }
 
-  /** Indexes output from before the start of the agent, with the time of the last write. */
+  /** Indexes output written before the agent started, using the time of the last write. */
   start(): void {
     mkdirSync(this.#marksFolder, { recursive: true, mode: 0o700 });
     this.#isRunning = true;
@@ -102,7 +102,7 @@ export class LogKeeper {
     this.setLive(name, true);
   }
 
-  /** Whether its container runs. */
+  /** Whether its container is running. */
   setLive(name: string, isLive: boolean): void {
     const file = this.#files.get(name);
     if (file === undefined || file.isLive === isLive) return;
@@ -196,8 +196,8 @@ export class LogKeeper {
   }
 
   /**
-   * Marks are relative to the one before: after an incomplete one all others would be wrong, and after one in the future, whose
-   * time came from a wrong clock, no other could have its own time.
+   * Each mark is relative to the previous one: after an incomplete mark all later ones would be wrong, and after a mark
+   * in the future (from a wrong clock) no later one could have its own time.
    */
   #repair(name: string, file: LogFile, nowMs: number): void {
     const kept = thinned(this.#readMarks(name));
@@ -246,7 +246,9 @@ export class LogKeeper {
       this.#watcher = watch(folder, { persistent: false }, wake);
       this.#watcher.on('error', wake);
     } catch (error) {
-      log.warn('watching the log folder failed, polling every second', { err: messageOf(error) });
+      log.warn('watching the log directory failed, polling every second', {
+        err: messageOf(error),
+      });
       this.#timer = clock.after(quietMs, () => this.#scan());
     }
   }
@@ -285,7 +287,7 @@ export class LogKeeper {
       log.warn('truncating the log failed', { file: name, err: error });
     } finally {
       file.isShrinking = false;
-      // Output that arrived meanwhile, possibly the last of this container.
+      // Handles output that arrived in the meantime, possibly this container's last.
       if (isShorter && this.#files.get(name) === file) this.#bound(name, file);
     }
   }

@@ -6,7 +6,7 @@ import type { LogStream } from '#proto';
 import { timeAt } from './log-index.ts';
 import type { LogMark } from './log-index.ts';
 
-/** Bytes per record; a longer line is split. */
+/** Maximum bytes per record; a longer line is split. */
 export const lineBytesMax = 64 << 10;
 const readBytes = 64 << 10;
 const newline = 0x0a;

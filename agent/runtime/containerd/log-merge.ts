@@ -1,7 +1,7 @@
 import type { LogRecord } from '../port.ts';
 
 /**
- * Merges the records of several streams by time; those of one stream stay in order. Leaving the iteration early also ends
+ * Merges the records of several streams by time; each stream's records stay in order. Leaving the iteration early also ends
  * the sources, which closes their files.
  */
 export async function* mergeByTime(

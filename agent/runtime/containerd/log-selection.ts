@@ -2,7 +2,7 @@
 import type { LogOptions, LogStream } from '#proto';
 import type { LogRecord } from '../port.ts';
 
-/** Start time for a stream: the position of the reader on an earlier connection, else `sinceMs`. */
+/** Start time for a stream: the reader's position from an earlier connection, else `sinceMs`. */
 export function sinceOf(options: LogOptions, stream: LogStream): number {
   const position = options.positions.find((one) => one.stream === stream);
   return position?.atMs ?? options.sinceMs;

@@ -1,4 +1,4 @@
-/** Container logs. The shim appends to one file per stream, even while the agent does not run. */
+/** Container logs. The shim appends to one file per stream, even while the agent is not running. */
 import { existsSync } from 'node:fs';
 import { mkdir, open as openFile } from 'node:fs/promises';
 import { Wakeup, ClusterError, sleep } from '#lib';
@@ -22,7 +22,7 @@ export interface ContainerLogsOptions {
 
 const defaultFileBytesMax = 30 << 20;
 /** After an exit was reported the shim still copies the rest of the output. */
-const lastWordsMs = 100;
+const outputDrainMs = 100;
 const streams = [LogStream.STDOUT, LogStream.STDERR] as const;
 
 type Ends = ReadonlyMap<LogStream, number>;
@@ -69,7 +69,7 @@ export class ContainerLogs {
     return { stdout, stderr };
   }
 
-  /** Common prefix of the log paths of a container. */
+  /** Common prefix of a container's log paths. */
   prefix(id: string): string {
     return this.#keeper.path(`${id}.`);
   }
@@ -79,7 +79,7 @@ export class ContainerLogs {
     return existsSync(this.#keeper.path(nameOf(id, LogStream.STDOUT)));
   }
 
-  /** `isLive`: the container runs, so `follow` waits for more. */
+  /** `isLive`: the container is running, so `follow` waits for more. */
   setLive(id: string, isLive: boolean): void {
     if (isLive) this.#live.add(id);
     else this.#live.delete(id);
@@ -114,7 +114,7 @@ export class ContainerLogs {
         if (isLast) return;
         await this.#more(wakeup, signal);
         if (this.#live.has(id)) continue;
-        await sleep(this.#options.clock, lastWordsMs, signal);
+        await sleep(this.#options.clock, outputDrainMs, signal);
         isLast = true;
       }
     } finally {
@@ -122,7 +122,7 @@ export class ContainerLogs {
     }
   }
 
-  /** Waits for more output, or for the next check whether the container still runs. */
+  /** Waits for more output, or for the next check of whether the container is still running. */
   async #more(wakeup: Wakeup, signal: AbortSignal): Promise<void> {
     const waiting = new AbortController();
     const timer = this.#options.clock.after(500, () =>
@@ -137,7 +137,7 @@ export class ContainerLogs {
     }
   }
 
-  /** The present end of each stream: what is written later belongs to no tail. */
+  /** The current end of each stream: later output does not count towards the tail. */
   #ends(id: string): Ends {
     return new Map(
       streams.map((stream) => [stream, this.#keeper.marks(nameOf(id, stream)).at(-1)?.offset ?? 0]),

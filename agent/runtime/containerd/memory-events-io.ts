@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cgroupVersion } from './host-info-io.ts';
 
-/** Whether the OOM killer ended a process of the cgroup, at its own limit or the host's. */
+/** Whether the OOM killer killed a process in the cgroup, at its own limit or the host's. */
 export function hadMemoryKill(cgroupPath: string, root = '/sys/fs/cgroup'): boolean {
   const path =
     cgroupVersion(root) === 2

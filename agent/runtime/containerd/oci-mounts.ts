@@ -1,4 +1,4 @@
-/** The mounts of a container: the standard ones and those of its task. Pure. */
+/** A container's mounts: the standard ones and its task's. Pure. */
 import { ClusterError } from '#lib';
 import type { ContainerMount, ContainerPlan } from '../port.ts';
 import type { OciMount } from './oci-types.ts';

@@ -1,5 +1,5 @@
 /**
- * Selects the OCI runtime below containerd and its shim. crun starts containers several times as fast as runc; it is used if
+ * Selects the OCI runtime that containerd's shim uses. crun starts containers several times as fast as runc; it is used if
  * it is installed and works on this host.
  */
 import { accessSync, constants, readFileSync } from 'node:fs';

@@ -10,10 +10,10 @@ import { mountsOf } from './oci-mounts.ts';
 import type { HostDevice, OciSpec, OciUser } from './oci-types.ts';
 import { processLimits } from './process-limits.ts';
 
-/** Facts of the host that the spec depends on. */
+/** Host facts that the spec depends on. */
 export interface SpecContext extends ConfinementHost {
   readonly user: OciUser;
-  /** Device nodes of the host that the container gets. */
+  /** Host device nodes that the container gets. */
   readonly devices: readonly HostDevice[];
   /** Parent of every container's cgroup, e.g. `/tessera`. */
   readonly cgroupParent: string;
@@ -25,7 +25,7 @@ export interface SpecContext extends ConfinementHost {
   readonly readOnlyFolders: ReadonlySet<string>;
 }
 
-/** Containers with the same value share a shim: those of one task. */
+/** Containers with the same value, i.e. the containers of one task, share a shim. */
 const shimGroupAnnotation = 'io.containerd.runc.v2.group';
 
 function namespaces(plan: ContainerPlan, context: SpecContext): OciSpec['linux']['namespaces'] {
@@ -52,7 +52,7 @@ function sysctls(plan: ContainerPlan): Readonly<Record<string, string>> {
   return { ...own, ...plan.sysctls };
 }
 
-/** The cgroup of a container; the same for every start. */
+/** A container's cgroup path; the same for every start. */
 export function cgroupPathOf(cgroupParent: string, containerId: string): string {
   return `${cgroupParent.replace(/\/$/, '')}/${containerId}`;
 }
@@ -69,7 +69,7 @@ export function buildSpec(plan: ContainerPlan, context: SpecContext): OciSpec {
     throw new ClusterError('INVALID_SPEC', `working directory '${cwd}' is not an absolute path`);
   const confinement = confinementOf(plan, context);
   const { capabilities, seccomp, apparmorProfile } = confinement;
-  // Other users than root start without capabilities, as after execve(2).
+  // Users other than root start without capabilities, as after execve(2).
   const granted = context.user.uid === 0 ? capabilities : [];
   const limits = processLimits(plan.ulimits);
   return {

@@ -50,7 +50,7 @@ export interface OciDevice {
   readonly gid: number;
 }
 
-/** A device of the host that a container gets. */
+/** A host device that a container gets. */
 export interface HostDevice {
   /** The node in the container. */
   readonly node: OciDevice;
@@ -62,7 +62,7 @@ export interface HostDevice {
 type LimitValue = number | object;
 
 export interface OciProcessLimit {
-  /** As in "RLIMIT_NOFILE". */
+  /** E.g. "RLIMIT_NOFILE". */
   readonly type: string;
   readonly soft: LimitValue;
   readonly hard: LimitValue;

@@ -9,7 +9,7 @@ const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
 export interface PipeOptions {
   readonly hasInput: boolean;
-  /** It has one output. */
+  /** A terminal has a single output stream. */
   readonly isTerminal: boolean;
 }
 
@@ -19,7 +19,7 @@ export class Pipes {
   readonly output: Socket;
   readonly errors: Socket | undefined;
   readonly paths: { readonly stdin: string; readonly stdout: string; readonly stderr: string };
-  /** Both ends of the input, until the shim has opened it. */
+  /** Holds both ends of the input pipe open until the shim has opened it. */
   #held: number | undefined;
   #input: Socket | undefined;
 
@@ -32,11 +32,11 @@ export class Pipes {
     if (paths.stdin !== '') this.#held = openSync(paths.stdin, O_RDWR | O_NONBLOCK);
   }
 
-  /** `prefix` of their paths. */
+  /** `prefix`: the common prefix of the pipes' paths. */
   static async create(shell: Shell, prefix: string, options: PipeOptions): Promise<Pipes> {
     const paths = {
       stdin: options.hasInput ? `${prefix}.in` : '',
-      // After a crash of the agent its name says which process to kill.
+      // After an agent crash, this name identifies the process to kill.
       stdout: `${prefix}.out`,
       stderr: !options.isTerminal ? `${prefix}.err` : '',
     };
@@ -50,7 +50,7 @@ export class Pipes {
   connectInput(): void {
     if (this.#held === undefined) return;
     try {
-      // Fails if the process has ended already.
+      // Fails if the process has already exited.
       const fd = openSync(this.paths.stdin, O_WRONLY | O_NONBLOCK);
       this.#input = new Socket({ fd, readable: false, writable: true });
       this.#input.on('error', () => this.#input?.destroy());

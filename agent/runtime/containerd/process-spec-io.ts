@@ -1,4 +1,4 @@
-/** The spec of further processes in a container. */
+/** The spec of additional processes in a container. */
 import * as wire from '#proto/containerd';
 import type { Clock } from '#lib';
 import type { ContainerdConnection } from './connection-io.ts';
@@ -9,7 +9,7 @@ const processType = 'types.containerd.io/opencontainers/runtime-spec/1/Process';
 
 export type ProcessSpec = OciSpec['process'];
 
-/** The first process of each container in which something ran: the others get its user, environment and confinement. */
+/** Caches each container's main process spec: exec processes inherit its user, environment and confinement. */
 export class FirstProcesses {
   readonly #containerd: ContainerdConnection;
   readonly #known = new Map<string, ProcessSpec>();
@@ -47,7 +47,7 @@ export function processSpec(process: ProcessSpec): wire.Any {
 
 let count = 0;
 
-/** Not from the pid: a restarted agent may have the same. */
+/** Not derived from the pid: a restarted agent may get the same one. */
 export function newExecId(clock: Clock): string {
   return `exec-${clock.now()}-${++count}`;
 }

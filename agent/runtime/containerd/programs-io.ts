@@ -40,7 +40,7 @@ export class ContainerPrograms implements Programs {
     return await startExec({ ...this.#options, id, spec, terminal, hasInput }, signal);
   }
 
-  /** NOT_FOUND if the container does not run; INVALID_ARGUMENT for an unknown user. */
+  /** NOT_FOUND if the container is not running; INVALID_ARGUMENT for an unknown user. */
   async specOf(id: string, process: ExecProcess, signal: AbortSignal): Promise<ProcessSpec> {
     const first = await this.#options.processes.of(id, signal);
     const root = await this.#rootOf(id, signal);
@@ -72,7 +72,7 @@ export class ContainerPrograms implements Programs {
       });
       if (process?.status === ProcessStatus.RUNNING) {
         const root = await RootFolder.open(`/proc/${process.pid}/root`, 'inside');
-        // By then the pid could have been that of another process.
+        // The pid may have been reused by another process in the meantime.
         if (isContainerProcess(id, process.pid)) return root;
         await root.close();
       }
@@ -83,6 +83,6 @@ export class ContainerPrograms implements Programs {
   }
 }
 
-/** The process has ended meanwhile. */
+/** The process has already exited. */
 const isGone = (error: unknown): boolean =>
   ['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '');

@@ -5,7 +5,7 @@ import type { ContainerMount } from '../port.ts';
 
 /**
  * Sources to bind with the option `rro`, which works for folders only. INVALID_SPEC if the kernel or the OCI runtime does not
- * support it and a mount inside a folder would stay writable. UNAVAILABLE if a source does not answer.
+ * support it and a mount inside a folder would stay writable. UNAVAILABLE if a source does not respond.
  */
 export async function readOnlyFolders(
   mounts: readonly ContainerMount[],

@@ -73,8 +73,8 @@ const byArchitecture: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Without x32, which is practically unused: its filter costs 6 ms per container, a sixth of its start. System calls of an
- * architecture that is not listed kill the process.
+ * Without x32, which is practically unused: its filter costs 6 ms per container, a sixth of its start time. System
+ * calls of an unlisted architecture kill the process.
  */
 const architectures: Readonly<Record<string, readonly string[]>> = {
   x64: ['SCMP_ARCH_X86_64', 'SCMP_ARCH_X86'],
@@ -106,7 +106,7 @@ const withoutNamespaces: readonly OciSyscallRule[] = [
   { names: ['clone3'], action: 'SCMP_ACT_ERRNO', errnoRet: notImplemented },
 ];
 
-/** `capabilities`: of the container, as CAP_*. `arch`: as in process.arch. undefined = no profile for it. */
+/** `capabilities`: the container's, as CAP_*. `arch`: as in process.arch. undefined = no profile for that architecture. */
 export function seccompProfile(
   capabilities: readonly string[],
   arch: string,

@@ -1,20 +1,20 @@
 /**
  * Terminates the shim of a container that has exited. On `Delete` a shim starts runc to clean up and exits, and then
- * containerd starts another shim and runc to clean up again. If the shim gets SIGTERM before, only containerd cleans up:
- * one shim and one runc instead of two. Sharing a shim between tasks would avoid this too, but a crash would end them all.
+ * containerd starts another shim and runc to clean up again. If the shim gets SIGTERM first, only containerd cleans up:
+ * one shim and one runc instead of two. Sharing a shim between tasks would avoid this too, but a crash would kill them all.
  */
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
 
-const lookEveryMs: Ms = 2;
+const pollMs: Ms = 2;
 /** Time for the last output to be written, and again for the shim to exit. */
 const waitMsMax: Ms = 500;
 
 export interface Shim {
   readonly containerId: string;
   readonly pid: number;
-  /** Path prefix of the log files of its container. */
+  /** Path prefix of its container's log files. */
   readonly outputPrefix: string;
 }
 
@@ -32,7 +32,7 @@ export function parentOf(pid: number): number | undefined {
 
 /**
  * Terminates the shim of an exited container once it has written all output. False if it was not terminated: the process is
- * not the shim of this container, or is still writing.
+ * not this container's shim, or is still writing.
  */
 export async function terminateShim(
   shim: Shim,
@@ -53,11 +53,11 @@ async function within(clock: Clock, signal: AbortSignal, holds: () => boolean): 
   for (const endMs = clock.monotonic() + waitMsMax; ; ) {
     if (holds()) return true;
     if (clock.monotonic() >= endMs) return false;
-    await sleep(clock, lookEveryMs, signal);
+    await sleep(clock, pollMs, signal);
   }
 }
 
-/** Identified by the arguments `-id CONTAINER`; a process that has ended has none. */
+/** Identified by the arguments `-id CONTAINER`; an exited process has none. */
 function isThere({ containerId, pid }: Shim): boolean {
   try {
     const [program = '', ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
@@ -79,7 +79,7 @@ function isWriting({ pid, outputPrefix }: Shim): boolean {
   }
 }
 
-/** Empty if it was closed meanwhile. */
+/** Empty if it has been closed in the meantime. */
 function targetOf(link: string): string {
   try {
     return readlinkSync(link);

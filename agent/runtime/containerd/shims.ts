@@ -1,4 +1,4 @@
-/** Tracks the shims of containers, to find those whose only container has ended: they can be terminated. Pure. */
+/** Tracks container shims, so that a shim can be terminated once its only container has exited. Pure. */
 import { parseContainerId } from './states.ts';
 
 interface Known {
@@ -8,7 +8,7 @@ interface Known {
   exitedAtMs: number | undefined;
 }
 
-/** Terminated shims that are remembered. */
+/** Maximum number of terminated shims to remember. */
 const terminatedMax = 256;
 
 export class Shims {
@@ -56,7 +56,7 @@ export class Shims {
     return shimPid;
   }
 
-  /** After the end of a shim containerd reports its container as killed, even if it had exited before. */
+  /** When a shim exits, containerd reports its container as killed, even if the container had already exited. */
   isDuplicateExit(id: string, exitedAtMs: number): boolean {
     const reportedMs = this.#terminated.get(id);
     return reportedMs !== undefined && reportedMs !== exitedAtMs;

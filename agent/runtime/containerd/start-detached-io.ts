@@ -22,7 +22,7 @@ interface Options {
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 const ignored = (): Promise<void> => Promise.resolve();
 
-/** What the client sees of it: it has started. */
+/** The client only sees that the process has started. */
 const started: Omit<RunningProgram, 'output' | 'errors'> = {
   write: ignored,
   endInput: ignored,
@@ -32,7 +32,7 @@ const started: Omit<RunningProgram, 'output' | 'errors'> = {
   close: ignored,
 };
 
-/** NOT_FOUND if the container does not run; RUNTIME_ERROR if the process cannot be started. */
+/** NOT_FOUND if the container is not running; RUNTIME_ERROR if the process cannot be started. */
 export async function startDetached(
   { containerd, clock, id, spec }: Options,
   signal: AbortSignal,
@@ -58,7 +58,7 @@ export async function startDetached(
     if (signal.aborted || hasCode(error, 'RUNTIME_UNAVAILABLE')) throw error;
     throw new ClusterError('RUNTIME_ERROR', shortReason(messageOf(error)), { cause: error });
   }
-  // Its record is removed at its end, or with the container.
+  // Its record is removed when it exits, or with the container.
   const call = { deadlineMs: Number.POSITIVE_INFINITY };
   const ended = exitCodeOf(containerd, clock, target, call);
   ended.then(remove).catch(() => undefined);

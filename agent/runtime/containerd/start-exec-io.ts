@@ -1,4 +1,4 @@
-/** Starts a process that a client has asked for in a running container. */
+/** Starts a client-requested process in a running container. */
 import { join } from 'node:path';
 import * as wire from '#proto/containerd';
 import { ClusterError, hasCode, messageOf } from '#lib';
@@ -27,7 +27,7 @@ export interface StartExecOptions {
   readonly hasInput: boolean;
 }
 
-/** NOT_FOUND if the container does not run; RUNTIME_ERROR if the process cannot be started. */
+/** NOT_FOUND if the container is not running; RUNTIME_ERROR if the process cannot be started. */
 export async function startExec(
   options: StartExecOptions,
   signal: AbortSignal,
@@ -45,7 +45,7 @@ export async function startExec(
       const { pid } = await containerd.call(start, target, { signal });
       pipes.connectInput();
       const size = { width: terminal?.columns ?? 0, height: terminal?.rows ?? 0 };
-      // Not every OCI runtime heeds the size in the spec. The process may have ended already.
+      // Not every OCI runtime honours the size in the spec. The process may have already exited.
       if (isTerminal)
         await containerd.call(resizePty, { ...target, ...size }, { signal }).catch(() => undefined);
       return new AttachedProcess({ containerd, clock, target, pid, pipes });

@@ -44,7 +44,7 @@ export function stateOf(
       exitCode: process.exitStatus,
       exitedAtMs: toMs(process.exitedAt),
     };
-  // UNKNOWN: the shim did not answer in time, which does not mean that the container has ended.
+  // UNKNOWN: the shim did not respond in time, which does not mean that the container has exited.
   return { ...base, phase: 'running', pid: process.pid, exitCode: undefined, exitedAtMs: 0 };
 }
 

@@ -3,7 +3,7 @@ import type { Mount } from '#proto/containerd';
 import { layersOf, readImageFile } from './image-files-io.ts';
 import type { UserFiles } from './user.ts';
 
-/** Cached images. */
+/** Maximum number of cached images. */
 const rememberedMax = 64;
 
 export class UserFileCache {

@@ -1,4 +1,4 @@
-/** Resolves the user of a container: `user[:group]` by name or number, with the image's own files. Pure. */
+/** Resolves a container's user: `user[:group]` by name or number, with the image's own files. Pure. */
 import { ClusterError } from '#lib';
 import type { OciUser } from './oci-types.ts';
 

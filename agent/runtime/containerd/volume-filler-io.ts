@@ -1,5 +1,5 @@
 /**
- * Copies the content of the image at the mount target into an empty volume, as Docker does. The host's `cp` preserves
+ * Copies the image's content at the mount target into an empty volume, as Docker does. The host's `cp` preserves
  * owners, modes, extended attributes, devices and hard links; it reads from a private read-only mount.
  */
 import { mkdirSync } from 'node:fs';
@@ -22,8 +22,8 @@ const wholeName = '.tessera-whole';
 
 /**
  * Arguments: volume, folder of the layers, the layers in it, mount point, path in the image. Only a complete copy is moved
- * into place, so that an interrupted one is repeated. Existing files of the volume are never replaced. No link in it is
- * followed (Linux 5.10 and later): another task that uses the volume could put one in the way.
+ * into place, so that an interrupted one is repeated. Existing files in the volume are never replaced. No link in it is
+ * followed (Linux 5.10 and later): another task that uses the volume could plant one.
  */
 const script = `
 set -eu
@@ -49,19 +49,19 @@ export class VolumeFiller {
   readonly #mountPoint: string;
   readonly #copies = new ConcurrencyLimiter(copiesMax);
 
-  /** `mountPoint`: a directory of the agent; only the copying process sees the mounts on it. */
+  /** `mountPoint`: an agent directory; only the copying process sees the mounts on it. */
   constructor(mountPoint: string) {
     this.#mountPoint = mountPoint;
   }
 
-  /** Otherwise there is nothing to do. */
+  /** Whether the volume is empty or holds an unfinished copy. */
   async isNeeded(path: string): Promise<boolean> {
     const isBegun = `[ -e "$1/${wholeName}" ] || [ -e "$1/${partName}" ]`;
     const isDue = `${isBegun} || [ -z "$(ls -A -- "$1" | head -n 1)" ]`;
     return (await askFileSystem([path], ['sh', '-c', isDue, 'sh', path])).exitCode === 0;
   }
 
-  /** `mounts`: a snapshot on top of the image. RUNTIME_ERROR with the error of `cp`. */
+  /** `mounts`: a snapshot on top of the image. RUNTIME_ERROR with the error from `cp`. */
   async fill(
     { image, target, path }: VolumeContent,
     mounts: readonly Mount[],

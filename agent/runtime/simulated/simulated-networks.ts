@@ -41,7 +41,7 @@ export class SimulatedNetworks implements TaskNetworks {
     const boot = this.#boot;
     await sleep(this.#clock, 2, signal);
     if (boot !== this.#boot)
-      throw new ClusterError('RUNTIME_UNAVAILABLE', 'the host was rebooted meanwhile');
+      throw new ClusterError('RUNTIME_UNAVAILABLE', 'the host was rebooted during the call');
     const known = this.#attachments.get(request.taskId);
     if (known !== undefined) return known;
     if (this.#attachments.size >= addressesMax)

@@ -67,28 +67,28 @@ const idleStats: ContainerStats = {
   ...{ receivedBytes: 0, sentBytes: 0, readBytes: 0, writtenBytes: 0 },
 };
 /** How long containerd needs to clean up after an interrupted start. */
-const takenAwayMs: Ms = 2_000;
+const startCleanupMs: Ms = 2_000;
 
 /**
  * A container runtime in memory, deterministic for a seed. It outlives the agent, as containerd does; `reboot` simulates a
- * power cut of the host.
+ * host power cut.
  *
- * Behaviour comes from `behaviourOf`, or else from the environment of the container:
+ * Behaviour comes from `behaviourOf`, or else from the container's environment:
  * `SIM_EXIT_AFTER_MS`, `SIM_EXIT_CODE`, `SIM_STOP_AFTER_MS` (`never` ignores), `SIM_START_ERROR`.
  */
 export class SimulatedRuntime implements Runtime {
   readonly images: SimulatedImages;
   behaviourOf: (plan: ContainerPlan) => SimulatedBehaviour = behaviourOfEnvironment;
-  /** By default every process succeeds at once. */
+  /** By default every process succeeds immediately. */
   execOf: (id: string, args: readonly string[]) => SimulatedExec = () => ({});
   statsOf: (id: string) => ContainerStats = () => idleStats;
-  /** What a test runs in containers for clients. */
+  /** Set by tests that run programs in containers for clients. */
   programs?: Programs;
   /** The image that filled each volume, by path. */
   readonly filled = new Map<string, string>();
-  /** While true all calls fail with RUNTIME_UNAVAILABLE; containers keep running. */
+  /** While true, all calls fail with RUNTIME_UNAVAILABLE; containers keep running. */
   isDown = false;
-  /** While true exits are not reported, until `reportMissedExits` is called. */
+  /** While true, exits are not reported, until `reportMissedExits` is called. */
   losesExitEvents = false;
   readonly #options: SimulatedRuntimeOptions;
   readonly #containers = new Map<string, Container>();
@@ -101,7 +101,7 @@ export class SimulatedRuntime implements Runtime {
   /** Starts in progress. */
   readonly #starts = new Set<{ readonly id: string; isInterrupted: boolean }>();
   /** By container id: when the cleanup after an interrupted start is done; monotonic. */
-  readonly #takenAwayAtMs = new Map<string, Ms>();
+  readonly #cleanedUpAtMs = new Map<string, Ms>();
 
   constructor(options: SimulatedRuntimeOptions) {
     this.#options = options;
@@ -151,7 +151,7 @@ export class SimulatedRuntime implements Runtime {
     const container = this.#containers.get(id);
     if (container === undefined) throw missing(id);
     if (container.phase !== 'created') return { pid: container.pid };
-    if ((this.#takenAwayAtMs.get(id) ?? 0) > this.#options.clock.monotonic())
+    if ((this.#cleanedUpAtMs.get(id) ?? 0) > this.#options.clock.monotonic())
       throw new ClusterError('IN_USE', `an earlier start of ${id} is still being cleaned up`);
     const behaviour = this.behaviourOf(container.plan);
     if (behaviour.startError !== undefined)
@@ -162,7 +162,7 @@ export class SimulatedRuntime implements Runtime {
     if (behaviour.exitAfterMs !== undefined)
       this.#exitLater(id, container, behaviour.exitAfterMs, behaviour.exitCode ?? 0);
     const { pid } = container;
-    // The answer may arrive after the exit event.
+    // The response may arrive after the exit event.
     await this.#call(signal);
     return { pid };
   }
@@ -245,30 +245,30 @@ export class SimulatedRuntime implements Runtime {
     return [...this.#logs.keys()].toSorted();
   }
 
-  /** The process of a running container exits. */
+  /** Makes a running container's process exit. */
   exit(id: string, exitCode: number): void {
     const container = this.#containers.get(id);
     if (container?.phase === 'running') this.#exit(id, container, exitCode);
   }
 
-  /** The agent was killed: starts in progress are interrupted, as by containerd. */
+  /** The agent was killed: starts in progress are interrupted, as containerd does. */
   agentKilled(): void {
     for (const start of this.#starts) {
       start.isInterrupted = true;
       const container = this.#containers.get(start.id);
       if (container?.phase !== 'created') continue;
       container.phase = 'lost';
-      this.#takenAwayAtMs.set(start.id, this.#options.clock.monotonic() + takenAwayMs);
+      this.#cleanedUpAtMs.set(start.id, this.#options.clock.monotonic() + startCleanupMs);
     }
     this.#starts.clear();
   }
 
-  /** The host is rebooted: processes end without exit events, container objects remain. */
+  /** The host is rebooted: processes die without exit events, container objects remain. */
   reboot(): void {
     this.#boot++;
     this.#missed = [];
     this.#starts.clear();
-    this.#takenAwayAtMs.clear();
+    this.#cleanedUpAtMs.clear();
     for (const [id, container] of this.#containers)
       this.#containers.set(id, {
         plan: container.plan,
@@ -351,7 +351,7 @@ export class SimulatedRuntime implements Runtime {
       this.#starts.delete(start);
     }
     if (start.isInterrupted)
-      throw new ClusterError('CANCELLED', 'the caller disconnected meanwhile');
+      throw new ClusterError('CANCELLED', 'the caller disconnected during the call');
   }
 
   async #call(signal: AbortSignal): Promise<void> {
@@ -362,7 +362,7 @@ export class SimulatedRuntime implements Runtime {
     const boot = this.#boot;
     if (most > 0) await sleep(clock, tookMs);
     if (boot !== this.#boot)
-      throw new ClusterError('RUNTIME_UNAVAILABLE', 'the host was rebooted meanwhile');
+      throw new ClusterError('RUNTIME_UNAVAILABLE', 'the host was rebooted during the call');
     // Aborted half-way: it may have taken effect.
     if (signal.aborted && random.next() < 0.5) throw signal.reason;
     if (this.isDown)

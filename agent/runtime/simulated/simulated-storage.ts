@@ -7,7 +7,7 @@ export class SimulatedStorage implements AgentStorage {
   #bytes: Uint8Array | undefined;
   #networkBytes: Uint8Array | undefined;
   #payloadBytes: Uint8Array | undefined;
-  /** While true saves fail. */
+  /** While true, saves fail. */
   isFull = false;
   saveCount = 0;
 

@@ -22,12 +22,12 @@ interface Held {
   readonly data: string;
 }
 
-/** Volumes whose data is one text; every copy is complete. */
+/** Volumes whose data is a single string; every copy is complete. */
 export class SimulatedVolumes implements ClusterVolumes {
   readonly #held = new Map<string, Held>();
   /** Ids of the volumes that the host has mounted. */
   readonly mounted = new Set<string>();
-  /** Of containers that a test pauses. */
+  /** Pids of the containers that a test has paused. */
   readonly pausedPids = new Set<number>();
   /** By path. */
   readonly backups = new Map<string, string>();
@@ -36,7 +36,7 @@ export class SimulatedVolumes implements ClusterVolumes {
     return this.#held.get(volumeId)?.state;
   }
 
-  /** Undefined if the host has nothing of the volume. */
+  /** Undefined if the host does not have the volume. */
   read(volumeId: string): string | undefined {
     return this.#held.get(volumeId)?.data;
   }

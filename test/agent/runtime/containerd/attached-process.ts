@@ -6,7 +6,7 @@ import { poll } from '../../../_support/poll.ts';
 import { socketPair } from '../../../_support/socket-pair.ts';
 import { VirtualClock } from '../../../_support/virtual-clock.ts';
 
-test('the output ends some seconds after the last words of children that outlive the process', async (t) => {
+test('output ends a few seconds after the last write of children that outlive the process', async (t) => {
   const [child, output] = await socketPair();
   t.teardown(() => [child, output].forEach((socket) => socket.destroy()));
   const exit = Promise.withResolvers<{ readonly exitStatus: number }>();

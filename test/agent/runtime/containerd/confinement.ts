@@ -49,7 +49,7 @@ test('the default seccomp profile allows the same system calls as Docker', (t) =
   t.is(new Set(allowedSyscalls).size, allowedSyscalls.length);
 });
 
-test('AF_ALG and AF_VSOCK sockets are refused', (t) => {
+test('AF_ALG and AF_VSOCK sockets are denied', (t) => {
   const rules = seccompProfile([], 'x64')?.syscalls.filter(({ names }) => names[0] === 'socket');
   const holds = {
     SCMP_CMP_LT: (a: number, b: number) => a < b,
@@ -95,7 +95,7 @@ test('each --security-opt changes one part of the isolation', (t) => {
   t.deepEqual([open.maskedPaths, open.readonlyPaths], [[], []]);
 });
 
-test('an AppArmor profile is refused on a host without AppArmor', (t) => {
+test('an AppArmor profile is rejected on a host without AppArmor', (t) => {
   const bare = { ...host, apparmorProfile: undefined };
   const asked = { ...emptyPlan, ...security({ apparmorProfile: 'mine' }) };
   const error = t.throws(() => confinementOf(asked, bare), { instanceOf: ClusterError });

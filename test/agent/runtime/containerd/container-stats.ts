@@ -66,7 +66,7 @@ for (const [version, files] of Object.entries(versions)) {
     t.is(read(7)?.memoryLimitBytes, undefined, 'no limit');
   });
 
-  test(`a container without a cgroup uses nothing, and one with few controllers something, with cgroup ${version}`, (t) => {
+  test(`a container has no stats without a cgroup, and partial stats with few controllers, with cgroup ${version}`, (t) => {
     const mark = Object.entries(files).filter(([path]) => path === 'cgroup.controllers');
     t.is(host(t, Object.fromEntries(mark)).read(7), undefined);
     const cpu = Object.entries(files).filter(([path]) => /cpu\.stat|cpuacct/.test(path));

@@ -1,4 +1,4 @@
-/** Paths on a file system whose server does not answer: whoever touches them waits. */
+/** Paths on a file system whose server is down: any access blocks. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
@@ -24,10 +24,10 @@ test('only folders are bound recursively read-only', async (t) => {
 });
 
 if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
-  test('a dead file server fails the containers that need it, and stops nothing else', async (t) => {
+  test('a dead file server fails the containers that need it, and blocks nothing else', async (t) => {
     const folder = '/run/dead';
     mkdirSync(folder);
-    // A FUSE file system that nobody serves. Its end releases those who wait, should the test fail.
+    // A FUSE file system without a server. Closing it releases blocked callers if the test fails.
     const script = `exec 3<>/dev/fuse
       mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 dead ${folder} && echo mounted
       exec sleep 40`;

@@ -1,4 +1,4 @@
-/** Commands in containers, with a containerd that does not do what it is asked. */
+/** Commands in containers, with a misbehaving containerd. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,15 +40,15 @@ async function check(
   }
 }
 
-// In a process of its own: a worker thread closes the numbers of its files again when it ends.
+// In a separate process: a worker thread closes its file descriptors a second time when it exits.
 if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
-  test('a command that only this container does not start, or does not end, has failed', async (t) => {
+  test('a command fails if containerd responds but cannot start or stop it in this container', async (t) => {
     const failed = { code: 'RUNTIME_ERROR' };
     await t.throwsAsync(check(t, { Version: {} }), failed);
     await t.throwsAsync(check(t, { Version: {}, Exec: {}, Start: { pid: 2 ** 22 + 1 } }), failed);
   });
 
-  test('a containerd that does not answer says nothing about the container', async (t) => {
+  test('an unresponsive containerd does not count as a container failure', async (t) => {
     await t.throwsAsync(check(t, {}), { code: 'DEADLINE_EXCEEDED' });
   });
 
@@ -60,11 +60,11 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
     t.like(await check(t, { ...answers, DeleteProcess: {} }, { key: 'a' }), { exitCode: 0 });
   });
 
-  test('the result counts even if the process cannot be removed', async (t) => {
+  test('the result is returned even if the process cannot be removed', async (t) => {
     const answers = { Exec: {}, Start: { pid: 2 ** 22 + 1 }, Wait: { exitStatus: 0 } };
     const lines: unknown[] = [];
     const log = { ...silentLogger, debug: (...line: unknown[]) => void lines.push(line) };
     t.like(await check(t, answers, { log }), { exitCode: 0 });
-    t.like(lines, [['an ended process was not removed', { container: 't1.main' }]]);
+    t.like(lines, [['an exited process was not removed', { container: 't1.main' }]]);
   });
 }

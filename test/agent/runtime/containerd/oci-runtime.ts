@@ -7,7 +7,7 @@ import { chooseOciRuntime } from '#agent/runtime/containerd/oci-runtime-io';
 
 interface Host {
   readonly programs: readonly string[];
-  /** Controllers of cgroup v2 beside those of v1; undefined = no v2. */
+  /** The cgroup v2 controllers alongside v1; undefined = no v2. */
   readonly unified?: string;
 }
 
@@ -41,7 +41,7 @@ test('a specified OCI runtime is used without further checks', async (t) => {
   t.is(await choose(process.execPath, { programs: [] }), process.execPath);
 });
 
-test('a missing or non-executable OCI runtime is refused with its name', async (t) => {
+test('a missing or non-executable OCI runtime is rejected, and the error names it', async (t) => {
   for (const wanted of ['youki', 'notes', '/nowhere/crun'])
     await t.throwsAsync(choose(wanted, { programs: ['crun'] }), {
       code: 'FAILED_PRECONDITION',

@@ -143,7 +143,7 @@ test('a user is found by name or number, with its groups', (t) => {
   t.deepEqual(resolveUser('77', [], files), { uid: 77, gid: 0, additionalGids: [0] });
 });
 
-test('a specified group replaces those of the user; extra groups are added', (t) => {
+test("a specified group replaces the user's groups; extra groups are added", (t) => {
   t.deepEqual(resolveUser('app:extra', [], files), {
     uid: 1000,
     gid: 1002,

@@ -11,7 +11,7 @@ function withEnded(...ids: readonly string[]): Shims {
   return shims;
 }
 
-test('a shim is idle when the only container of its task has ended', (t) => {
+test('a shim is idle when the only container of its task has exited', (t) => {
   const shims = new Shims();
   shims.created('abc.main');
   t.is(shims.takeIdle('abc.main'), undefined, 'created');
@@ -36,7 +36,7 @@ test('a shim is not idle while its task has another container in any state', (t)
   t.is(withEnded('abc.main', 'abcd.main').takeIdle('abc.main'), 7, 'another task is no matter');
 });
 
-test('a restarted container has not ended, and the shim of a container from before is not known', (t) => {
+test('a restarted container does not count as exited, and the shim of an adopted container is unknown', (t) => {
   const shims = withEnded('abc.main');
   shims.started('abc.main', 8);
   t.is(shims.takeIdle('abc.main'), undefined);

@@ -238,7 +238,7 @@ test('followed logs arrive as they are written and end with the container', asyn
   t.deepEqual(found, ['before', 'half line', 'rest']);
 });
 
-test('lines from before the start of the agent have the time of the last write', async (t) => {
+test('lines written before the agent started have the time of the last write', async (t) => {
   const folder = folderOf(t);
   const first = logsIn(folder);
   const { stdout } = await first.open('t.main', false);
@@ -292,7 +292,7 @@ test('an index whose last mark is incomplete is repaired, as after a full disk',
   t.deepEqual(await read(second, 't.main', { sinceMs: Date.now() + 60_000 }), []);
 });
 
-test('after the clock of the host was set back, lines have the right time', async (t) => {
+test('after the host clock was set back, lines have the right time', async (t) => {
   let aheadMs = 7_200_000;
   const clock = { ...systemClock(), now: () => Date.now() + aheadMs };
   const logs = new ContainerLogs({ folder: folderOf(t), clock, log: silentLogger });
@@ -329,7 +329,7 @@ test('the index of a log stays small, however often a container writes', async (
   t.is((await read(logs, 't.main')).length, count);
 });
 
-test('logs of containers that have ended cost nothing, and are read completely', async (t) => {
+test('logs of exited containers are not scanned, and are read completely', async (t) => {
   const folder = folderOf(t);
   const files = { 'old.main.out': 'a\n', 'marks/x': '' };
   mkdirSync(join(folder, 'marks'));
@@ -344,7 +344,7 @@ test('logs of containers that have ended cost nothing, and are read completely',
     const { size } = statSync(join(folder, name));
     return existsSync(index) && decodeMarks(readFileSync(index)).at(-1)?.offset === size;
   };
-  /** With output all the time, so that the folder is scanned. */
+  /** With continuous output, so that the folder is scanned. */
   const write = async (seconds: number): Promise<void> => {
     for (let at = 0; at < 10 * seconds; at++) {
       appendFileSync(stdout, 'x\n');
@@ -430,7 +430,7 @@ test('commands that wait for a server do not delay others', async (t) => {
   for (const { status } of await ended) t.is(status, 'rejected');
 });
 
-test('a command that is killed takes its helpers with it', async (t) => {
+test('killing a command also kills its helpers', async (t) => {
   const file = join(folderOf(t), 'pid');
   const abort = new AbortController();
   const script = `sleep 99 & echo $! >${file}.new; mv ${file}.new ${file}; wait`;
@@ -439,7 +439,7 @@ test('a command that is killed takes its helpers with it', async (t) => {
   abort.abort(new Error('enough'));
   await t.throwsAsync(run, { message: 'enough' });
   const status = `/proc/${readFileSync(file, 'utf8').trim()}/status`;
-  // A zombie until its new parent has noticed.
+  // A zombie until its new parent reaps it.
   const isOver = (): boolean =>
     !existsSync(status) || /^State:\tZ/m.test(readFileSync(status, 'utf8'));
   t.true(await poll('its end', isOver));

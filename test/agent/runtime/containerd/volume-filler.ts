@@ -1,4 +1,4 @@
-/** The content of an image in an empty volume, on real folders. Runs as root, as the agent does. */
+/** Copying an image's content into an empty volume, on real folders. Runs as root, as the agent does. */
 import {
   mkdirSync,
   mkdtempSync,
@@ -41,7 +41,7 @@ test('an empty volume gets the content of the image', async (t) => {
   t.deepEqual(readdirSync(at('volume/a')).toSorted(), ['0', '1', '2']);
 });
 
-test('it gets into no other folder, even if a task puts a link in its way', async (t) => {
+test('the content is written to no other folder, even if a task plants a link', async (t) => {
   const { at, fill } = make(t, 1_000);
   const part = at('volume/.tessera-part');
   let isOver = false;
