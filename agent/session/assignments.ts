@@ -1,7 +1,7 @@
 import type { Assignments, Payload, Task } from '#proto';
 import { MessageOrder } from './message-order.ts';
 
-/** A change of the assignments of this node. */
+/** A change to this node's assignments. */
 export interface AssignmentChange {
   readonly isFull: boolean;
   readonly upserted: readonly Task[];

@@ -6,11 +6,11 @@ import type { Images } from '../runtime/port.ts';
 import { imagesInUse } from '../task/task-record.ts';
 import type { TaskView } from '../task/task-record.ts';
 
-/** If there are more, images that were loaded from archives come first, then the largest ones. */
+/** Maximum images per report. Images loaded from archives come first, then the largest ones. */
 const imagesMax = 200;
 const namesMax = 8;
 const reportPeriodMs: Ms = 60_000;
-/** After a session was opened: assignments and statuses go first. */
+/** Delay after a session opens, so that assignments and statuses go first. */
 const firstReportMs: Ms = 300;
 const listDeadlineMs: Ms = 30_000;
 
@@ -36,7 +36,7 @@ export function heldImagesOf(images: readonly ImageInfo[], diskUsedPercent = 0):
   });
 }
 
-/** Reports the images of the host to the managers: once per session, and again when they have changed. */
+/** Reports the host's images to the managers: once per session, and again when they have changed. */
 export class ImageReporter {
   readonly #options: ImageReporterOptions;
   #timer: Timer | undefined;
@@ -54,7 +54,7 @@ export class ImageReporter {
     this.#reportIn(firstReportMs);
   }
 
-  /** The images may have changed: reports them at once if a session is open. */
+  /** The images may have changed: reports them immediately if a session is open. */
   reportSoon(): void {
     if (this.#abort?.signal.aborted === false) this.#reportIn(0);
   }

@@ -11,9 +11,9 @@ import type { ManagerClient, SessionHandlers, SessionStream, WorkStream } from '
 
 /** Unsent bytes for a manager that does not read; if there are more, the session is closed. */
 const unsentBytesMax = 16 << 20;
-/** A host that is off answers nothing. Long enough for one lost packet, and shorter than the grace of a new leader. */
+/** A powered-off host never responds. Long enough for one lost packet, and shorter than a new leader's grace period. */
 const connectDeadlineMs: Ms = 1_500;
-/** After a close, messages that were sent before get this long to leave. */
+/** After a close, pending messages get this long to be flushed. */
 const closeDeadlineMs: Ms = 5_000;
 /** The leader may have to ask several nodes. */
 const findDeadlineMs: Ms = 15_000;
@@ -75,7 +75,7 @@ export class ManagerConnections implements ManagerClient {
       end(new ClusterError('UNAVAILABLE', why, { details, cause }));
     };
     let isConnected = false;
-    // A busy event loop runs late timers first, and then learns about the connection.
+    // A busy event loop runs overdue timers before it notices that the connection was established.
     const onSilence = (): void =>
       void setImmediate(() => {
         if (!isConnected) unreached(`${address} does not answer`);
@@ -147,7 +147,7 @@ function errorOf({ code, message, details }: SessionEnd): ClusterError {
   });
 }
 
-/** The call stays open when the iteration ends: the answer may still have to be sent. */
+/** The call stays open when the iteration ends: the response may still have to be sent. */
 async function* incoming(
   call: grpc.ClientDuplexStream<WorkUp, WorkDown>,
 ): AsyncGenerator<WorkDown> {

@@ -1,6 +1,6 @@
-/** Messages that bring a full set first, perhaps in parts, and then increments. */
+/** Messages that carry a full set first, perhaps in parts, and then increments. */
 export interface Numbered {
-  /** From 1, +1 each. */
+  /** Starts at 1 and increases by 1. */
   readonly sequence: number;
   readonly isFull: boolean;
   /** With isFull: the set continues in the next message. */

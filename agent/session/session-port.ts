@@ -1,8 +1,8 @@
-/** The agent's connection to the managers as a port. `manager-connections-io.ts` is the real one; simulations can cut theirs. */
+/** Port for the agent's connection to the managers. Real: `manager-connections-io.ts`; simulations can cut theirs. */
 import type { AgentMessage, ManagerMessage, WorkDown, WorkUp } from '#proto';
 import type { FindBlobRequest, FindBlobResponse } from '#proto';
 
-/** Details of an error of `openSession` after which the next session, to another manager, needs no pause. */
+/** Details of an `openSession` error, meaning that another manager can be tried without a delay. */
 export const tryNext = { next: 'another manager' } as const;
 
 export interface SessionStream {
@@ -17,7 +17,7 @@ export interface SessionHandlers {
   onClose(error: unknown): void;
 }
 
-/** The stream of one work request of a manager: logs, an image archive, a report. */
+/** The stream of a manager's work request: logs, an image archive, a report. */
 export interface WorkStream {
   /** Resolves when the stream can take more. */
   send(message: WorkUp): Promise<void>;
@@ -27,10 +27,10 @@ export interface WorkStream {
 }
 
 export interface ManagerClient {
-  /** Opens a session with the leader, if one of the known managers is or names it. */
+  /** Opens a session with the leader, if one of the known managers is the leader or redirects to it. */
   openSession(handlers: SessionHandlers): SessionStream;
   /** To the same manager as the open session. */
   openWork(signal: AbortSignal): WorkStream;
-  /** Asks the same manager. Left out if nodes do not exchange images. */
+  /** Asks the same manager. Omitted if nodes do not exchange images. */
   findBlob?(request: FindBlobRequest, signal: AbortSignal): Promise<FindBlobResponse>;
 }

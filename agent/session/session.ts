@@ -12,11 +12,11 @@ import { AgentHello, AgentMessage, Goodbye, Heartbeat, Restarting } from '#proto
 import { tryNext } from './session-port.ts';
 import type { ManagerClient, SessionStream } from './session-port.ts';
 
-/** Pauses between attempts to open a session. */
+/** Back-off between attempts to open a session. */
 export const reconnect = { baseMs: 100, maxMs: 2_000, jitter: 0.5 } as const;
-/** Sessions in a row that are opened without a pause: to the leader that a follower names, or past an unreachable manager. */
+/** Maximum consecutive attempts without a delay: after a redirect to the leader, or to skip an unreachable manager. */
 const redirectsMax = 3;
-/** For the answer to the hello; doubled with every attempt ... */
+/** Deadline for the response to the hello; doubled with every attempt ... */
 const helloDeadlineMs: Ms = 2_500;
 /** ... up to this: a leader that thousands of agents connect to is slow, not down. */
 const helloDeadlineMaxMs: Ms = 10_000;
@@ -26,15 +26,15 @@ const stableAfterMs: Ms = 5_000;
 const silentPeriodsMax = 2.5;
 /** ... but never before this. */
 const silenceMinMs: Ms = 1_500;
-/** An election and some redirects take less. */
+/** Longer than an election plus a few redirects. */
 const cutOffAfterMs: Ms = 10_000;
 const heartbeatJitter = 0.1;
-/** Numbered heartbeats whose times are kept. */
+/** Maximum number of numbered heartbeats whose send times are kept. */
 const heartbeatsMax = 64;
 
 export interface SessionOptions {
   readonly managerClient: ManagerClient;
-  /** host:port or host under which other nodes reach this one; empty = the source address of the connection. */
+  /** host:port or host at which other nodes reach this one; empty = the source address of the connection. */
   readonly address: string;
   /** Sent to the managers; see `StreamServer`. */
   readonly streamKinds: readonly string[];
@@ -49,17 +49,17 @@ export interface SessionOptions {
   readonly onAccepted: (sequence: number) => void;
   readonly onWork: (request: WorkRequest) => void;
   readonly onCancelWork: (id: string) => void;
-  /** The clock of the manager, ms since the epoch. */
+  /** The manager's clock, ms since the epoch. */
   readonly onManagerTime?: ((nowMs: Ms) => void) | undefined;
   /** This host runs tasks that need a lease. */
   readonly needsLease?: () => boolean;
-  /** A confirmed leader has answered a heartbeat that was sent at this time, monotonic. */
+  /** A confirmed leader has answered a heartbeat that was sent at this time (monotonic clock). */
   readonly onLease?: (sentAtMs: Ms) => void;
   /** A new session is open: state of earlier ones is obsolete. */
   readonly onOpen: () => void;
 }
 
-/** What the managers learn about a session that this agent ends. */
+/** The reason that the managers are given when this agent ends a session. */
 export type SessionEndReason = 'stop' | 'restart' | 'leave';
 
 interface Open {
@@ -67,7 +67,7 @@ interface Open {
   readonly openedAtMs: Ms;
   hasInfo: boolean;
   periodMs: Ms;
-  /** The manager answers heartbeats, so its silence means that it is lost. */
+  /** The manager answers heartbeats, so its silence means that the connection is lost. */
   isAnswering: boolean;
   lastMessageAtMs: Ms;
 }
@@ -85,7 +85,7 @@ export class Session {
   #lastError = '';
   /** When the last session ended, or this agent started. */
   #withoutSinceMs: Ms = 0;
-  /** Times of numbered heartbeats that are not answered yet. */
+  /** Send times of unanswered numbered heartbeats. */
   readonly #heartbeats = new Map<number, Ms>();
   #lastHeartbeat = 0;
 
@@ -152,7 +152,7 @@ export class Session {
     return true;
   }
 
-  /** Closes the current session and opens another one. Without a session, ends the pause between two attempts. */
+  /** Closes the current session and opens another one. Without a session, skips the current back-off. */
   reopen(reason: string): void {
     if (this.#isStopped) return;
     const open = this.#open;
@@ -230,7 +230,7 @@ export class Session {
         this.#takeAnswer(body.heartbeat.sequence);
         return;
       case undefined:
-        // Unknown message of a newer manager.
+        // Unknown message from a newer manager.
         return;
     }
   }
@@ -310,7 +310,7 @@ export class Session {
   }
 }
 
-/** Another manager can be tried at once. */
+/** Another manager can be tried immediately. */
 function isElsewhere(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
   if (error.code === 'NOT_LEADER') return (error.details['leaderAddress'] ?? '') !== '';

@@ -2,14 +2,14 @@ import type { Ms } from '#lib';
 import type { TaskStatus, TaskStatusUpdate } from '#proto';
 import { StatusBatch } from '#proto';
 
-/** Updates per batch. */
+/** Maximum updates per batch. */
 export const batchUpdatesMax = 1000;
 
 interface Pending {
   status: TaskStatus;
   /** The batch that carries `status`; 0 = not sent in this session. */
   sequence: number;
-  /** Not sent before this, monotonic: a short-lived state is superseded and never sent. */
+  /** Not sent before this monotonic time, so that a short-lived state is superseded and never sent. */
   dueAtMs: Ms;
 }
 
@@ -26,7 +26,7 @@ export class StatusOutbox {
     return this.#pending.size;
   }
 
-  /** The latest status of the task is not acknowledged. */
+  /** The task's latest status is not acknowledged. */
   has(taskId: string): boolean {
     return this.#pending.has(taskId);
   }

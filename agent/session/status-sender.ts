@@ -1,4 +1,4 @@
-/** Sends the statuses of tasks to the managers in batches, until they are accepted. */
+/** Sends task statuses to the managers in batches, until they are accepted. */
 import { CoalescingTimer } from '#lib';
 import type { Clock, Ms, Timer } from '#lib';
 import type { StatusBatch, TaskStatus } from '#proto';
@@ -8,7 +8,7 @@ import { StatusOutbox } from './status-outbox.ts';
 const flushSoonMs: Ms = 3;
 /** Intermediate states (preparing, starting) wait this long: most are superseded and never sent. */
 const flushLazilyMs: Ms = 250;
-/** A batch that is not acknowledged by then is sent again. */
+/** A batch that is not acknowledged within this time is sent again. */
 const acceptDeadlineMs: Ms = 5_000;
 
 export interface StatusSenderOptions {

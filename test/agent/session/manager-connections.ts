@@ -26,7 +26,7 @@ interface Behaviour {
   readonly work?: Handlers['work'];
 }
 
-/** Work comes over gRPC on a port of its own here; one port serves both where TLS tells them apart. */
+/** Work uses gRPC on a separate port here; with TLS, one port serves both and TLS tells them apart. */
 const workPorts = new Map<string, string>();
 
 async function manager(t: ExecutionContext, behaviour: Behaviour): Promise<string> {
@@ -116,7 +116,7 @@ const heartbeat: wire.AgentMessage = {
   body: { kind: 'heartbeat', heartbeat: wire.Heartbeat.create() },
 };
 
-test('messages arrive in order both ways, also those sent just before a close', async (t) => {
+test('messages arrive in order both ways, including those sent just before a close', async (t) => {
   const got: string[] = [];
   const address = await manager(t, {
     onSession({ say }) {
@@ -180,7 +180,7 @@ test('a manager that cannot be reached ends the session with UNAVAILABLE', async
   link.close();
 });
 
-test('a manager whose host is off is given up soon, and the next one is tried without a pause', async (t) => {
+test('connecting to a powered-off manager times out quickly, and the next one is tried without a delay', async (t) => {
   const addresses = new ManagerAddresses(['off:7377', 'on:7377'], {
     ...seededRandom(1),
     below: () => 0,
@@ -232,7 +232,7 @@ test('a session whose manager does not read is closed', async (t) => {
   t.is((closed[0] as ClusterError).code, 'LIMIT_EXCEEDED');
 });
 
-test('an archive is received in chunks while answers are sent', async (t) => {
+test('an archive is received in chunks while responses are sent', async (t) => {
   const chunk = new Uint8Array(256 * 1024).fill(7);
   const chunkCount = 12;
   const sent: string[] = [];

@@ -3,7 +3,7 @@ import { ClusterError } from '#lib';
 import { TaskState } from '#proto';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
-test('heartbeats are sent slightly more often than the period of the manager', async (t) => {
+test("heartbeats are sent slightly more often than the manager's period requires", async (t) => {
   const world = new AgentWorld();
   await world.begin();
   const before = world.manager.heartbeats;
@@ -13,7 +13,7 @@ test('heartbeats are sent slightly more often than the period of the manager', a
   t.is(world.manager.sessions, 1);
 });
 
-test('a manager that stops responding is given up within three heartbeat periods', async (t) => {
+test('a manager that stops responding is dropped within three heartbeat periods', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   await world.clock.advance(10_000);
@@ -24,7 +24,7 @@ test('a manager that stops responding is given up within three heartbeat periods
   t.true(tookMs < 4_000, `${tookMs} ms`);
 });
 
-test('a manager that does not answer the hello is given up', async (t) => {
+test('a manager that does not answer the hello is dropped', async (t) => {
   const world = new AgentWorld();
   world.manager.isWelcoming = false;
   world.agent.start();
@@ -56,7 +56,7 @@ test('reconnects back off to at most 2 s', async (t) => {
   t.true(tries.length >= 30 && tries.length < 80, String(tries.length));
 });
 
-test('as soon as a leader is known, the pause between two attempts ends', async (t) => {
+test('the back-off is skipped as soon as a leader is known', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   world.manager.isDown = true;
@@ -72,7 +72,7 @@ test('as soon as a leader is known, the pause between two attempts ends', async 
   }
 });
 
-test('a redirect to the leader is followed at once, at most three times in a row', async (t) => {
+test('a redirect to the leader is followed immediately, at most three times in a row', async (t) => {
   const world = new AgentWorld();
   world.manager.isDown = true;
   const details = { leaderAddress: 'm2:7377' };
@@ -91,7 +91,7 @@ test('a redirect to the leader is followed at once, at most three times in a row
   t.true(tries < 200, String(tries));
 });
 
-test('a manager that cannot be reached costs no pause when there are others', async (t) => {
+test('an unreachable manager causes no delay when there are others', async (t) => {
   const world = new AgentWorld();
   world.manager.isDown = true;
   const details = { next: 'another manager' };
@@ -110,7 +110,7 @@ test('a manager that cannot be reached costs no pause when there are others', as
   t.true(tries < 200, String(tries));
 });
 
-test('after 10 s without a session the agent says why, until it has one again', async (t) => {
+test('after 10 s without a session the agent reports why, until it has one again', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   t.is(world.agent.cutOff, '');
