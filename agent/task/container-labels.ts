@@ -1,6 +1,6 @@
 /**
- * What the agent stores in the labels of a container: how it is stopped, and how often its start was interrupted. So the
- * agent also knows it of containers that it finds after a restart, even if their task is no longer known. Pure.
+ * What the agent stores in a container's labels: how to stop it, and how often its start was interrupted. This makes both
+ * available for containers found after an agent restart, even if their task is no longer known. Pure.
  */
 import type { ContainerSpec } from '#proto';
 import type { ContainerState, ImageConfig } from '../runtime/port.ts';
@@ -8,7 +8,7 @@ import type { ContainerState, ImageConfig } from '../runtime/port.ts';
 type Labels = Readonly<Record<string, string>>;
 
 export interface StopPolicy {
-  /** As in SIGTERM. */
+  /** E.g. SIGTERM. */
   readonly signal: string;
   /** From the signal to SIGKILL. */
   readonly graceMs: number;

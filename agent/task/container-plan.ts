@@ -1,4 +1,4 @@
-/** From the spec, the image config and the prepared resources to everything that the runtime needs. Pure. */
+/** Builds everything that the runtime needs from the spec, the image config and the prepared resources. Pure. */
 import { ClusterError, shortId } from '#lib';
 import type { ContainerSpec, Mount, Task } from '#proto';
 import { MountKind, SecurityOptions, filesOf } from '#proto';
@@ -23,7 +23,7 @@ export interface ContainerPlanInput {
   readonly networkNamespacePath: string;
   /** 1, or more when earlier starts were interrupted. */
   readonly attempt: number;
-  /** Named resources of the host that the task got. */
+  /** Named host resources allocated to the task. */
   readonly held: HeldResources;
 }
 
@@ -66,7 +66,7 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
 
 const orElse = (value: string, otherwise: string): string => (value === '' ? otherwise : value);
 
-/** As in the spec, else the task's short id. */
+/** The spec's hostname, else the task's short id. */
 export function hostnameOf(task: Task): string {
   return orElse(task.spec?.hostname ?? '', shortId(task.id));
 }
@@ -87,7 +87,7 @@ function argsOf({ container: { spec }, image }: ContainerPlanInput): readonly st
   );
 }
 
-/** Later ones win: the default PATH, the image's, Tessera's, the spec's. In order of first appearance. */
+/** Later ones take precedence: the default PATH, the image's, Tessera's, the spec's. In order of first appearance. */
 function envOf({ task, container, image, held }: ContainerPlanInput): readonly string[] {
   const merged = new Map<string, string>();
   const add = (entry: string): void => {
@@ -109,7 +109,7 @@ function envOf({ task, container, image, held }: ContainerPlanInput): readonly s
 }
 
 /**
- * The user's labels and Tessera's. Reserved names of the user are left out: the agent reads them from containers that it
+ * The user's labels and Tessera's. User labels with reserved names are dropped: the agent reads those from containers it
  * finds, and containerd's garbage collector acts on them.
  */
 function labelsOf(input: ContainerPlanInput): Record<string, string> {

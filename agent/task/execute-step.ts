@@ -1,4 +1,4 @@
-/** Does one step of `next-step.ts` on the host and writes the result into the task's record. */
+/** Executes one step of `next-step.ts` on the host and writes the result into the task's record. */
 import { ClusterError, messageOf } from '#lib';
 import type { ErrorCode } from '#lib';
 import {
@@ -31,7 +31,7 @@ export const stepDeadlineMs: Readonly<Record<HostStep['kind'], number>> = {
   create: 120_000,
   start: 120_000,
   'post-start': postStartMs + 60_000,
-  // Each has the grace period of its container.
+  // Each container's commands are limited by its grace period.
   'pre-stop': 86_460_000,
   ports: 30_000,
   look: 10_000,
@@ -42,7 +42,7 @@ export const stepDeadlineMs: Readonly<Record<HostStep['kind'], number>> = {
   clean: 60_000,
 };
 
-/** Idempotent. Rejects with the host's error; the record is unchanged then. */
+/** Idempotent. Rejects with the host's error; the record is then unchanged. */
 export async function executeStep(
   host: TaskHost,
   record: TaskRecord,
@@ -123,8 +123,8 @@ export async function executeStep(
 }
 
 /**
- * FAILED_PRECONDITION for what the node does not allow. Before the image is pulled, which takes long and would be in vain;
- * containers that run already keep what they have.
+ * FAILED_PRECONDITION if the spec asks for something that the node does not allow. Checked before the image is pulled,
+ * which would be slow and wasted; running containers keep what they have.
  */
 async function requireAllowed(host: TaskHost, spec: TaskSpec | undefined): Promise<void> {
   const asking = askingContainers(spec);
@@ -165,8 +165,8 @@ const notPullable = new Set<ErrorCode>([
 ]);
 
 /**
- * An image that was loaded from an archive on other nodes may be in no registry: if none of them answers, the error says to load it here too.
- * Other errors are returned unchanged. `image`: as in `web:1@sha256:...`.
+ * An image loaded from an archive on other nodes may be in no registry: if none of those nodes can send it, the error
+ * says to load it here too. Other errors are returned unchanged. `image`: e.g. `web:1@sha256:...`.
  */
 export function explainMissingImage(task: Task, image: string, error: unknown): unknown {
   const loaded = task.imageDigests.find(
@@ -197,7 +197,7 @@ async function prepareVolumes(
   }
 }
 
-/** Storage that this host mounts itself, like docker: only while a task uses it. */
+/** Like docker, the host keeps storage mounted only while a task uses it. */
 async function releaseVolumes(host: TaskHost, { task }: TaskRecord): Promise<void> {
   for (const { volumeId, options, name } of task.volumes)
     if (Object.keys(options).length > 0)
@@ -312,7 +312,7 @@ async function start(
     host.runtime.start(id, signal),
   );
   signal.throwIfAborted();
-  // Those of an earlier container with this name that was removed by hand.
+  // Forget the hooks of an earlier container with this name that was removed manually.
   record.postStarted.delete(container.name);
   const created = record.containers.get(container.name);
   // Its exit may have been reported already.
@@ -353,7 +353,7 @@ async function setPorts(
   if (record.network !== undefined) record.network = { ...record.network, arePortsOpen: areOpen };
 }
 
-/** If the process has ended there are no sockets; its exit is reported separately. */
+/** If the process has exited, there are no sockets; its exit is reported separately. */
 async function checkPorts(
   host: TaskHost,
   record: TaskRecord,

@@ -1,11 +1,11 @@
 /**
- * Generic resources of a host, such as GPUs: the scheduler counts them, the agent assigns the named ones to tasks. A task's
- * are stored in the labels of its containers, so that they are known after a restart of the agent. Pure.
+ * A host's generic resources, such as GPUs: the scheduler counts them, the agent assigns the named ones to tasks. A task's
+ * resources are stored in its container labels, so that they survive an agent restart. Pure.
  */
 import { ClusterError } from '#lib';
 import type { ContainerState } from '../runtime/port.ts';
 
-/** By kind, as in `gpu`: how many the host has, or their names. */
+/** By kind, e.g. `gpu`: how many the host has, or their names. */
 export type GenericResources = ReadonlyMap<string, number | readonly string[]>;
 
 /** By kind: the names that one task holds. */

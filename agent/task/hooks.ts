@@ -1,11 +1,11 @@
-/** When the commands around the start and stop of containers run (`post_start` and `pre_stop`). Pure. */
+/** Decides when lifecycle hooks (`post_start` and `pre_stop`) run. Pure. */
 import { isRunning, needsStopSignal } from './port-steps.ts';
 import type { Step } from './steps.ts';
 import type { TaskView } from './task-record.ts';
 import { containersOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 
-/** For a container that runs. */
+/** For a running container. */
 export function postStart(view: TaskView, container: TaskContainer): Step | undefined {
   const isDue = container.spec.postStart.length > 0 && !view.postStarted.has(container.name);
   return isDue ? { kind: 'post-start', container } : undefined;

@@ -1,6 +1,6 @@
 /**
  * What happens next to a task. `nextStep` compares the desired state with what the host has and returns the one thing to
- * do; `actionOnError` says how a step that failed is handled. Both are pure: `execute-step.ts` does the steps, and
+ * do; `actionOnError` says how a failed step is handled. Both are pure: `execute-step.ts` executes the steps, and
  * `task-controller.ts` asks again after every step and every event, so that a step that was lost, repeated or
  * interrupted needs no special handling.
  */
@@ -39,7 +39,7 @@ export function nextStep(view: TaskView, nowMs: number): Step {
     : step;
 }
 
-/** A task whose slot has at most one is stopped when this host was cut off for too long, and not started meanwhile. */
+/** An at-most-one task is stopped when this host has been cut off for too long, and is not started while that lasts. */
 function leaseStep(view: TaskView, nowMs: number): Step | undefined {
   if (view.leasedUntilMs === Infinity) return undefined;
   const isOver = nowMs >= view.leasedUntilMs;
@@ -71,7 +71,7 @@ function prepareStep(view: TaskView, nowMs: number): Step {
   return { kind: 'status', status: withState(view, TaskState.STARTING, 'starting') };
 }
 
-/** The first thing that is missing before containers can start; undefined = all is prepared. */
+/** The first thing that is missing before containers can start; undefined = everything is prepared. */
 function nextPreparation(view: TaskView, containers: readonly TaskContainer[]): Step | undefined {
   const withoutImage = containers.find(({ spec }) => !view.images.has(spec.image));
   if (withoutImage !== undefined) return { kind: 'image', container: withoutImage };
@@ -111,7 +111,7 @@ function interruptedStart(
 
 function runStep(view: TaskView, nowMs: number): Step {
   const containers = containersOf(view.task);
-  // Before their exits: the stop signal may have caused them.
+  // Checked before exits, which the stop signal may have caused.
   const unhealthy = unhealthyStep(view, nowMs);
   if (unhealthy !== undefined) return unhealthy;
   const failed = containers.find((container) => hasFailed(view, containers, container));
@@ -121,7 +121,7 @@ function runStep(view: TaskView, nowMs: number): Step {
   return runningStep(view, containers);
 }
 
-/** A sidecar fails when it ends by itself while others need it, or after they were stopped because of that. */
+/** A sidecar fails if it exits on its own while others need it, and stays failed once they are stopped because of that. */
 function hasFailed(
   view: TaskView,
   containers: readonly TaskContainer[],
@@ -150,7 +150,7 @@ function startStep(view: TaskView, containers: readonly TaskContainer[], nowMs: 
   }
   const unchecked = [...view.containers.values()].filter((state) => hasOpenCheck(view, state));
   if (unchecked.some(isRunning)) return idle;
-  // It has ended before it could take connections.
+  // It exited before it could accept connections.
   if (unchecked.length > 0 && isComplete(view, containers)) return runningStep(view, containers);
   const opening = waitForListeners(view, nowMs) ?? setPorts(view, true);
   if (opening !== undefined) return opening;
@@ -168,14 +168,14 @@ function runningStep(view: TaskView, containers: readonly TaskContainer[]): Step
   return { kind: 'status', status: withState(view, TaskState.COMPLETE, 'finished') };
 }
 
-/** One container failed: the others of the task are stopped before the task is reported as FAILED. */
+/** One container failed: the task's other containers are stopped before the task is reported as FAILED. */
 function failStep(view: TaskView, error: string, nowMs: number): Step {
   const stopping = stopContainers(view, nowMs);
   if (stopping !== undefined) return stopping;
   return { kind: 'status', status: withState(view, TaskState.FAILED, 'failed', error) };
 }
 
-/** How long an unhealthy task is kept until the other hosts no longer route connections to it. */
+/** Maximum time an unhealthy task waits for other hosts to stop routing connections to it. */
 export const withdrawTimeoutMs = 2_000;
 const withdrawPauseMs = 50;
 
@@ -208,7 +208,7 @@ const hasOpenCheck = (view: TaskView, state: ContainerState): boolean =>
       view[kind].get(state.containerName)?.state !== HealthState.HEALTHY,
   );
 
-/** Until too many readiness checks have failed in a row. */
+/** True until too many readiness checks have failed in a row. */
 const isReady = ({ readiness }: TaskView): boolean =>
   [...readiness.values()].every(({ state }) => state !== HealthState.UNHEALTHY);
 
@@ -230,9 +230,9 @@ function stopStep(view: TaskView, nowMs: number): Step {
   return { kind: 'status', status };
 }
 
-/** What a container has at least of its grace period, also if its `pre_stop` commands took all of it. */
+/** The minimum grace period that a container keeps, even if its `pre_stop` commands used it all. */
 const graceMinMs = 2_000;
-/** Pause between two SIGKILLs of a container that does not end. */
+/** Delay between two SIGKILLs of a container that does not exit. */
 export const killAgainMs = 10_000;
 
 /** Signals and waits; undefined when no container of the task is running. */
@@ -248,7 +248,7 @@ function stopContainers(view: TaskView, nowMs: number): Step | undefined {
   return Number.isFinite(wakeAtMs) ? { kind: 'wait', untilMs: wakeAtMs } : undefined;
 }
 
-/** Sidecars serve the others until these have ended. */
+/** Sidecars keep running until the other containers have exited. */
 function stoppedFirst(view: TaskView): readonly ContainerState[] {
   const running = [...view.containers.values()].filter(isRunning);
   const sidecars = new Set(
@@ -305,24 +305,24 @@ function nextRelease(view: TaskView): Step | undefined {
   return isReleased ? undefined : { kind: 'detach' };
 }
 
-/* Steps that fail. */
+/* Failed steps. */
 
 export type ErrorAction =
-  /** Try the step again after a pause; as far as is known nothing has changed. `waitingFor`: nothing is wrong. */
+  /** Retry the step after a delay; nothing is known to have changed. `waitingFor`: set if this is a wait, not a fault. */
   | { readonly kind: 'retry'; readonly waitingFor?: string }
-  /** What is known of the containers is out of date: list them, then continue. */
+  /** The known container states are stale: list them, then continue. */
   | { readonly kind: 'relist' }
   /** The task cannot be prepared on this node: REJECTED. */
   | { readonly kind: 'reject'; readonly error: string }
   /** It could not be started: FAILED. */
   | { readonly kind: 'fail'; readonly error: string };
 
-/** Tries of a step whose errors may be temporary. */
+/** Maximum attempts for a step whose errors may be temporary. */
 const triesMax = 4;
-/** Long enough, with the pauses, for the remains of an earlier start to be removed: some 12 s. */
+/** Enough attempts, with back-off, for an earlier start to be cleaned up: about 12 s. */
 const startTriesMax = 7;
 
-/** Nothing is wrong with the task: a service of the host does not answer. */
+/** Nothing is wrong with the task: a host service is not responding. */
 const temporary: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'RUNTIME_UNAVAILABLE',
   'UNAVAILABLE',
@@ -364,7 +364,7 @@ export function actionOnError(
 }
 
 function actionOnStartError(code: ErrorCode, text: string, tries: number): ErrorAction {
-  // It may have started: the runtime knows.
+  // It may have started: ask the runtime.
   if (temporary.has(code)) return { kind: 'relist' };
   if (code === 'NOT_FOUND' && tries < triesMax) return { kind: 'relist' };
   if (code === 'IN_USE' && tries < startTriesMax) return { kind: 'relist' };

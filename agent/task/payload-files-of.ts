@@ -14,15 +14,15 @@ type Host = Pick<TaskHost, 'payload' | 'describe'>;
  * have not sent one; INVALID_SPEC for a template that fails.
  */
 export async function payloadFilesOf(host: Host, task: Task): Promise<readonly PayloadFile[]> {
-  const made: PayloadFile[] = [];
+  const files: PayloadFile[] = [];
   for (const { name: container, spec } of containersOf(task))
     for (const file of filesOf(spec)) {
       const { uid, gid, mode = modeDefault } = file.reference;
       const payload = payloadOf(host, file);
       const data = payload.isTemplate ? await filled(host, task, spec, file) : payload.data;
-      made.push({ key: `${container}/${file.path}`, data, uid, gid, mode });
+      files.push({ key: `${container}/${file.path}`, data, uid, gid, mode });
     }
-  return made;
+  return files;
 }
 
 function payloadOf(host: Host, { kind, reference }: ContainerFile): Payload {

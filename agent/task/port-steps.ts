@@ -1,6 +1,6 @@
 /**
  * Published ports. A task is RUNNING once something listens on them, so that traffic is routed only to tasks that answer.
- * It gets its stop signal once its server has accepted all connections that were made. Pure.
+ * It gets its stop signal once its server has accepted all pending connections. Pure.
  */
 import type { Ms } from '#lib';
 import type { ContainerState } from '../runtime/port.ts';
@@ -11,9 +11,9 @@ import type { PortCheck, TaskView } from './task-record.ts';
 export const someClosedTimeoutMs = 10_000;
 /** The same if all are closed. Such a task refuses every connection, and programs that start slowly need this long. */
 export const allClosedTimeoutMs = 30_000;
-/** Connections that are not accepted within this are given up. */
+/** Maximum wait for pending connections to be accepted. */
 export const acceptTimeoutMs = 1_000;
-/** Pause between checks: an eighth of the time so far, within these bounds. */
+/** Delay between checks: an eighth of the elapsed time, within these bounds. */
 const checkPauseMinMs = 5;
 const checkPauseMaxMs = 200;
 
@@ -34,7 +34,7 @@ export function waitForConnections(view: TaskView, nowMs: number): Step | undefi
   return check.waiting === 0 ? undefined : nextCheck(check, nowMs, acceptTimeoutMs);
 }
 
-/** After it was offline, a host first updates its network rules, so that they no longer route traffic to the task. */
+/** After being offline, a host first updates its network rules, so that they no longer route traffic to the task. */
 export function waitForRules(view: TaskView): Step | undefined {
   return view.mayReceiveTraffic && needsStopSignal(view) ? { kind: 'idle' } : undefined;
 }
@@ -60,7 +60,7 @@ export function runningText(view: TaskView): string {
   return `started; nothing listens on ${closed.join(', ')} after ${listenTimeoutMs(view) / 1000} s`;
 }
 
-/** Ports with mode=host follow the task: open while it takes connections. */
+/** Ports with mode=host follow the task: open while it accepts connections. */
 export function setPorts(view: TaskView, areOpen: boolean, isStopping = false): Step | undefined {
   const { network } = view;
   if (network === undefined || network.ports.length === 0 || network.arePortsOpen === areOpen)

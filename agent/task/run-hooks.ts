@@ -1,4 +1,4 @@
-/** Runs the commands around the start and stop of containers, one after the other. */
+/** Runs lifecycle hooks (`post_start` and `pre_stop`) sequentially. */
 import { hasCode, messageOf } from '#lib';
 import type { Ms } from '#lib';
 import type { LifecycleHook } from '#proto';
@@ -8,12 +8,12 @@ import type { TaskRecord } from './task-record.ts';
 import { containerId, containersOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 
-/** For all commands of a container after its start. */
+/** Time limit for all `post_start` commands of a container. */
 export const postStartMs: Ms = 600_000;
-/** Characters kept of what a command printed. */
+/** Maximum characters of a command's output to keep. */
 const outputMax = 800;
 
-/** Their failure is that of the task. */
+/** If a command fails, the task fails. */
 export async function runPostStart(
   host: TaskHost,
   record: TaskRecord,
@@ -27,7 +27,7 @@ export async function runPostStart(
   if (error !== undefined) record.hookError = `post_start ${error}`;
 }
 
-/** The stop continues whether they succeed or not. The grace period of a container includes its commands. */
+/** The stop continues whether they succeed or not. They count towards the container's grace period. */
 export async function runPreStop(
   host: TaskHost,
   record: TaskRecord,
@@ -56,14 +56,14 @@ const resolved = ({ resolvedTask }: TaskRecord, name: string): TaskContainer | u
   containersOf(resolvedTask).find((one) => one.name === name);
 
 interface Commands {
-  /** Of the container. */
+  /** The container id. */
   readonly id: string;
   /** Each command runs once, even if the agent restarts. */
   readonly key: string;
   readonly hooks: readonly LifecycleHook[];
 }
 
-/** What went wrong with the first that failed; undefined if none has, or if the container has ended. */
+/** The error of the first hook that failed; undefined if none did, or if the container has exited. */
 async function runHooks(
   { runtime, clock }: TaskHost,
   { id, key, hooks }: Commands,

@@ -5,10 +5,10 @@ import { containerId, containersOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 import type { TaskView } from './task-record.ts';
 
-/** Longest error text kept, characters. */
+/** Maximum length of an error message, in characters. */
 const errorLengthMax = 1000;
 
-/** The status of the task with a new state; the controller sets `changedAtMs`. */
+/** The task's status with a new state; the controller sets `changedAtMs`. */
 export function withState(
   view: TaskView,
   state: TaskState,
@@ -27,7 +27,7 @@ export function withState(
   });
 }
 
-/** Whether the managers, who have `known`, need this status. A crash may have lost a later one of the same state. */
+/** Whether the managers, who have `known`, need this status. A crash may have lost a later status in the same state. */
 export function isNews(known: TaskStatus | undefined, own: TaskStatus): boolean {
   if (known === undefined || own.state !== known.state) return own.state > (known?.state ?? 0);
   const checks = ({ containers }: TaskStatus): string =>
@@ -35,7 +35,7 @@ export function isNews(known: TaskStatus | undefined, own: TaskStatus): boolean 
   return own.error !== known.error || checks(own) !== checks(known);
 }
 
-/** From the runtime; of a container that no longer exists, the last known status. */
+/** From the runtime; for a container that no longer exists, the last known status. */
 function containerStatuses(view: TaskView): readonly ContainerStatus[] {
   return containersOf(view.task).flatMap(({ name }) => {
     const state = view.containers.get(name);
@@ -57,12 +57,12 @@ function containerStatuses(view: TaskView): readonly ContainerStatus[] {
   });
 }
 
-/** UTF-8 bytes of a character, at most. */
+/** Maximum UTF-8 bytes per character. */
 const characterBytesMax = 3;
-/** Managers refuse a report above 16 KiB. */
+/** Managers reject a report above 16 KiB. */
 const outputBytesMax = 9_000;
 
-/** The outputs of all failed checks of a task, together within the limit. */
+/** Truncates the outputs of a task's failed checks so that together they fit the limit. */
 function boundedOutputs(containers: readonly ContainerStatus[]): readonly ContainerStatus[] {
   const checks = containers.flatMap(({ health, readiness }) => [health, readiness]);
   const outputs = checks.flatMap((check) => check?.failures.map(({ output }) => output) ?? []);
@@ -81,7 +81,7 @@ function boundedOutputs(containers: readonly ContainerStatus[]): readonly Contai
   }));
 }
 
-/** Why a task failed whose container ended with a non-zero exit code, or before the containers that need it. */
+/** The error for a task whose container exited with a non-zero code, or before the containers that need it. */
 export function exitText(view: TaskView, container: TaskContainer): string {
   const state = view.containers.get(container.name);
   const prefix = container.isSidecar
@@ -93,7 +93,7 @@ export function exitText(view: TaskView, container: TaskContainer): string {
         : '';
   const memory = state?.isOutOfMemory === true ? `: ${memoryText(view)}` : '';
   const exit =
-    state?.exitCode === 0 ? 'ended too early' : `non-zero exit (${state?.exitCode ?? -1})`;
+    state?.exitCode === 0 ? 'exited too early' : `non-zero exit (${state?.exitCode ?? -1})`;
   return `${prefix}${exit}${memory}`;
 }
 

@@ -3,7 +3,7 @@ import type { TaskStatus } from '#proto';
 import type { PortCheck } from './task-record.ts';
 import type { TaskContainer } from './task-spec.ts';
 
-/** Steps that `execute-step.ts` does on the host. Their kinds are values of a metric's label. */
+/** Steps that `execute-step.ts` executes on the host. Their kinds are metric label values. */
 export type HostStep =
   /** Find or pull the image. */
   | { readonly kind: 'image'; readonly container: TaskContainer }
@@ -13,9 +13,9 @@ export type HostStep =
   | { readonly kind: 'files' }
   | { readonly kind: 'create'; readonly container: TaskContainer }
   | { readonly kind: 'start'; readonly container: TaskContainer }
-  /** Run its commands for the time after the start. */
+  /** Run the container's `post_start` commands. */
   | { readonly kind: 'post-start'; readonly container: TaskContainer }
-  /** Run their commands for the time before the stop signal. */
+  /** Run the containers' `pre_stop` commands, before the stop signal. */
   | { readonly kind: 'pre-stop'; readonly containers: readonly TaskContainer[] }
   /**
    * Open or close the ports that the task publishes on this host (mode=host). `isStopping`: it stops even if that fails.
@@ -37,13 +37,13 @@ export type Step =
   | { readonly kind: 'idle' }
   /** Nothing to do before `untilMs`, monotonic. */
   | { readonly kind: 'wait'; readonly untilMs: number }
-  /** The task has a new status. Its state is not below the present one. */
+  /** The task has a new status. Its state is never lower than the current one. */
   | { readonly kind: 'status'; readonly status: TaskStatus }
   /** Nothing of the task is left on this host. */
   | { readonly kind: 'forget' };
 
 export interface ContainerSignal {
   readonly containerName: string;
-  /** As in SIGTERM. */
+  /** E.g. SIGTERM. */
   readonly signal: string;
 }

@@ -15,7 +15,7 @@ import { TaskRecord } from './task-record.ts';
 import type { TaskView } from './task-record.ts';
 import { goalOf, isFinal } from './task-spec.ts';
 
-/** Pauses between tries of a step that failed. */
+/** Back-off between attempts of a failed step. */
 const retry = { baseMs: 200, maxMs: 10_000, jitter: 0.3 } as const;
 
 const interruptible: ReadonlySet<HostStep['kind']> = new Set(['image', 'volumes', 'post-start']);
@@ -23,13 +23,13 @@ const interruptible: ReadonlySet<HostStep['kind']> = new Set(['image', 'volumes'
 interface Failures {
   readonly kind: HostStep['kind'];
   readonly count: number;
-  /** Not before this, monotonic. */
+  /** No retry before this monotonic time. */
   readonly retryAtMs: Ms;
 }
 
 /**
  * The control loop of one task: asks `nextStep`, executes the step, asks again. One step at a time; events that arrive
- * meanwhile are considered when the step is done.
+ * during a step are handled when it is done.
  */
 export class TaskController {
   readonly #host: TaskHost;
@@ -41,7 +41,7 @@ export class TaskController {
   #timer: Timer | undefined;
   #isClosed = false;
   #idle: PromiseWithResolvers<void> | undefined;
-  /** Counts steps begun and ended: a list of containers that was requested before the last change is out of date. */
+  /** Counts step starts and completions: a container list requested before the last change is stale. */
   #changes = 0;
 
   constructor(task: Task, host: TaskHost) {
@@ -94,7 +94,7 @@ export class TaskController {
     this.drive();
   }
 
-  /** The managers removed the task: stop it if it runs, and remove everything of it. */
+  /** The managers removed the task: stop it if it is running, and clean up after it. */
   drop(): void {
     this.#record.isDropped = true;
     this.#interrupt();
@@ -177,7 +177,7 @@ export class TaskController {
     this.#readiness.stop();
   }
 
-  /** A check of a container has a new result. */
+  /** A container's check has a new result. */
   #checked(): void {
     const record = this.#record;
     const { state, message } = record.status;
@@ -225,7 +225,7 @@ export class TaskController {
     const verdict = actionOnError(step, error, count, host.isPortBeingFreed(record.task.id));
     const fields = { taskId: record.task.id, step: step.kind, tries: count, err: error };
     if (verdict.kind === 'retry' && verdict.waitingFor !== undefined) {
-      // Usually it is over at the next try.
+      // Usually resolved by the next attempt.
       if (isWanted && count > 1) this.#reportError(`waiting for ${verdict.waitingFor}`);
       return;
     }
@@ -260,15 +260,15 @@ export class TaskController {
     return this.#record.status.state >= TaskState.STARTING;
   }
 
-  /** Aborts what takes long and is no longer needed, such as a pull. */
+  /** Aborts a long-running step that is no longer needed, such as a pull. */
   #interrupt(): void {
     const running = this.#running;
     if (running === undefined || !interruptible.has(running.step.kind)) return;
     if (this.#record.isDropped || goalOf(this.#record.task) === 'stop')
-      running.controller.abort(new ClusterError('CANCELLED', 'the task is no longer wanted'));
+      running.controller.abort(new ClusterError('CANCELLED', 'the task is no longer needed'));
   }
 
-  /** The managers know a later state than this agent: its disk was lost, or they gave the task up. */
+  /** The managers know a later state than this agent: its disk was lost, or they gave up on the task. */
   #adoptStatus(known: TaskStatus): void {
     const record = this.#record;
     if (isFinal(known.state)) this.#setStatus(known);

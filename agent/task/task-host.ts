@@ -25,30 +25,30 @@ export interface TaskHost extends HealthHost {
   payload(id: string): Payload | undefined;
   /** This node, and what it allows tasks to do. */
   describe(): Promise<NodeDescription>;
-  /** Resolves when the statuses of this moment are on disk. */
+  /** Resolves when the current statuses are on disk. */
   save(): Promise<void>;
-  /** The managers have stored the latest status of the task. */
+  /** The managers have stored the task's latest status. */
   isReported(taskId: string): boolean;
-  /** The state of `status` is not below the one before. */
+  /** `status.state` is never lower than in the previous call. */
   statusChanged(taskId: string, status: TaskStatus): void;
-  /** The named resources of this host that the task gets. LIMIT_EXCEEDED when too few are free. */
+  /** Allocates this host's named resources to the task. LIMIT_EXCEEDED when too few are free. */
   takeResources(task: Task): HeldResources;
   /** A task that is stopping still holds a port that `taskId` publishes. */
   isPortBeingFreed(taskId: string): boolean;
-  /** Addresses of the DNS server of this host for the task; empty for tasks on the node's own bridge. */
+  /** Addresses of this host's DNS server for the task; empty for tasks on the node's own bridge. */
   gatewaysOf(task: Task): readonly string[];
   usesVolume(volumeId: string): boolean;
-  /** The ports of the task that traffic is routed to, as in `80/tcp`. */
+  /** The task's ports that traffic is routed to, e.g. `80/tcp`. */
   targetsOf(task: Task): readonly string[];
   /** If false, this host may still route traffic to tasks that have stopped. */
   areNetworksSettled(): boolean;
-  /** Of tasks whose slot has at most one. */
+  /** The lease for at-most-one tasks. */
   readonly lease: {
     readonly untilMs: Ms;
     readonly isConfirmed: boolean;
     protect(): Promise<void>;
   };
-  /** The hosts of the cluster route new connections to the task. */
+  /** The cluster's hosts route new connections to the task. */
   isRouted(task: Task): boolean;
   /** Nothing is left of the task on this host. */
   forget(taskId: string): void;

@@ -1,6 +1,6 @@
 /**
- * How long this host may run tasks of which a slot has at most one (`proto/task-lease.ts` has the reasoning): the managers
- * extend it with their answers to heartbeats.
+ * How long this host may run at-most-one tasks (`proto/task-lease.ts` has the reasoning): the managers
+ * extend the lease with their responses to heartbeats.
  */
 import type { Clock, Logger, Ms } from '#lib';
 import { messageOf } from '#lib';
@@ -21,11 +21,11 @@ export interface TaskLeaseOptions {
 
 export class TaskLease {
   readonly #options: TaskLeaseOptions;
-  /** When the last heartbeat that was answered was sent, monotonic. */
+  /** When the last answered heartbeat was sent (monotonic clock). */
   #sentAtMs: Ms = Number.NEGATIVE_INFINITY;
 
   /**
-   * A manager has sent all assignments to this agent. Those that it has saved may be out of date, for example after a full disk:
+   * A manager has sent all assignments to this agent. Saved assignments may be stale, for example after a full disk:
    * they are enough to keep tasks running, not to start them.
    */
   isConfirmed = false;
@@ -56,12 +56,12 @@ export class TaskLease {
     this.isConfirmed = true;
     this.#sentAtMs = Math.max(this.#sentAtMs, sentAtMs);
     this.protect().catch((error: unknown) =>
-      log.warn('the watch over tasks with --at-most-one failed', { err: messageOf(error) }),
+      log.warn('updating the guard for --at-most-one tasks failed', { err: messageOf(error) }),
     );
     if (wasHeld) onRegained();
   }
 
-  /** Resolves when all present tasks are ended at the end of the lease, whatever happens to this process. */
+  /** Resolves once all current at-most-one tasks will be killed when the lease expires, even if this process dies. */
   async protect(): Promise<void> {
     const { clock, taskGuard } = this.#options;
     const agoMs = clock.monotonic() - this.#sentAtMs;

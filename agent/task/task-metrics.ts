@@ -20,7 +20,7 @@ export interface ObservedTasks {
   readonly clock: Clock;
 }
 
-/** For all metrics of one scrape. */
+/** Stats are cached this long, so that all metrics of one scrape share one read. */
 const sameScrapeMs: Ms = 500;
 
 /** Registers the metrics of the tasks on this node. */
@@ -31,7 +31,7 @@ export function observeTasks(
   metrics.observedGauge('tessera_agent_tasks', 'Tasks known to this agent.', () => views().length);
   metrics.observedGauges(
     'tessera_agent_task_running',
-    'Whether a task of this node is running: 1 or 0.',
+    'Whether a task on this node is running: 1 or 0.',
     labelNames,
     () =>
       views()
@@ -53,13 +53,13 @@ export function observeTasks(
     read().map(([labels, stats]) => [labels, of(stats)]);
   metrics.observedCounters(
     'tessera_agent_task_cpu_seconds_total',
-    'Processor time of the containers of a task of this node, in seconds.',
+    'CPU time used by the containers of a task on this node, in seconds.',
     labelNames,
     used(({ cpuUs }) => cpuUs / 1e6),
   );
   metrics.observedGauges(
     'tessera_agent_task_memory_bytes',
-    'Memory of the containers of a task of this node, in bytes.',
+    'Memory used by the containers of a task on this node, in bytes.',
     labelNames,
     used(({ memoryBytes }) => memoryBytes),
   );

@@ -1,4 +1,4 @@
-/** What the agent knows of one task: `TaskView` to read, `TaskRecord` for its controller to write. */
+/** What the agent knows about one task: `TaskView` to read, `TaskRecord` for its controller to write. */
 import type { HealthStatus, Task, TaskSpec, TaskStatus } from '#proto';
 import { TaskState, TaskStatus as TaskStatusMessage } from '#proto';
 import type { TaskFiles } from '../host/host-files.ts';
@@ -15,18 +15,18 @@ export interface PortCheck {
   readonly reason: 'start' | 'stop';
   readonly firstAtMs: number;
   readonly atMs: number;
-  /** As in `80/tcp`: nothing listens there. */
+  /** Ports on which nothing listens, e.g. `80/tcp`. */
   readonly closed: readonly string[];
-  /** Connections that were made and not accepted yet. */
+  /** Connections that are established but not accepted yet. */
   readonly waiting: number;
 }
 
-/** All that `nextStep` decides from. */
+/** Everything that `nextStep` bases its decision on. */
 export interface TaskView {
   readonly task: Task;
   /** With the spec as it applies on this node: templates are expanded before its images are looked up. */
   readonly resolvedTask: Task;
-  /** The managers removed the task: everything of it is removed, then the view itself. */
+  /** The managers removed the task: it is cleaned up, then the view itself is removed. */
   readonly isDropped: boolean;
   /** The latest status; its state only goes up. */
   readonly status: TaskStatus;
@@ -34,7 +34,7 @@ export interface TaskView {
   readonly isStatusSaved: boolean;
   /** By image reference as in the spec. */
   readonly images: ReadonlyMap<string, ImageConfig>;
-  /** Named resources that the task got; undefined before its first container. */
+  /** Named resources allocated to the task; undefined before its first container. */
   readonly held: HeldResources | undefined;
   readonly files: TaskFiles | undefined;
   /** Host paths of the volumes by `container/target`. */
@@ -44,9 +44,9 @@ export interface TaskView {
   readonly network: NetworkAttachment | undefined;
   /** What the runtime has, by container name. */
   readonly containers: ReadonlyMap<string, ContainerState>;
-  /** Of the containers that have a health check and run, by name. */
+  /** For running containers with a health check, by name. */
   readonly health: ReadonlyMap<string, HealthStatus>;
-  /** Of the containers that have a readiness check and run, by name. */
+  /** For running containers with a readiness check, by name. */
   readonly readiness: ReadonlyMap<string, HealthStatus>;
   /** When one of them became unhealthy, monotonic; 0 = before the agent started, or never. */
   readonly unhealthyAtMs: number;
@@ -60,19 +60,19 @@ export interface TaskView {
   readonly preStopMs: ReadonlyMap<string, number> | undefined;
   /** Why one of these commands failed; empty if none has. */
   readonly hookError: string;
-  /** The ports of the task that traffic is routed to, as in `80/tcp`; none in the host's own namespace. */
+  /** The task's ports that traffic is routed to, e.g. `80/tcp`; none in the host's own namespace. */
   readonly targets: readonly string[];
-  /** The network rules of this host may still route traffic to the task: they are older than its assignment. */
+  /** This host's network rules may still route traffic to the task: they are older than its assignment. */
   readonly mayReceiveTraffic: boolean;
-  /** The hosts of the cluster route new connections to the task. */
+  /** The cluster's hosts route new connections to the task. */
   readonly isRouted: boolean;
-  /** It may run until then, monotonic; Infinity unless its slot has at most one task. */
+  /** The task may run until this monotonic time; Infinity unless it is an at-most-one task. */
   readonly leasedUntilMs: number;
-  /** False for a task that is alone in its slot until a manager has confirmed it. */
+  /** False for an at-most-one task until a manager has confirmed it. */
   readonly mayStart: boolean;
-  /** The latest. */
+  /** The latest port check. */
   readonly portCheck: PortCheck | undefined;
-  /** Logs and files of the task are removed. */
+  /** The task's logs and files have been removed. */
   readonly isCleaned: boolean;
 }
 
@@ -101,7 +101,7 @@ export class TaskRecord implements TaskView {
   readonly postStarted = new Set<string>();
   preStopMs: Map<string, number> | undefined;
   hookError = '';
-  /** Of containers whose start was interrupted: the number of the next attempt. */
+  /** For containers whose start was interrupted: the number of the next attempt. */
   readonly attempts = new Map<string, number>();
   portCheck: PortCheck | undefined;
   isCleaned = false;
@@ -115,7 +115,7 @@ export class TaskRecord implements TaskView {
     if (task.status !== undefined) this.adoptStatus(task.status);
   }
 
-  /** Takes over a status with its checks, except for those that were done since. */
+  /** Adopts a status and its check results, unless newer results exist. */
   adoptStatus(status: TaskStatus): void {
     this.status = status;
     for (const { name, health, readiness } of status.containers) {
@@ -155,7 +155,7 @@ export class TaskRecord implements TaskView {
 
   /**
    * The runtime reported a container; true when that changed the record. A phase only goes up: late reports of an earlier
-   * phase are ignored, and so are those of removed containers.
+   * phase are ignored, and so are reports of removed containers.
    */
   observed(state: ContainerState): boolean {
     const known = this.containers.get(state.containerName);
@@ -164,7 +164,7 @@ export class TaskRecord implements TaskView {
     return true;
   }
 
-  /** `states`: all containers that the runtime has of this task. */
+  /** `states`: all containers that the runtime has for this task. */
   replaceContainers(states: readonly ContainerState[]): void {
     this.containers.clear();
     for (const state of states) this.containers.set(state.containerName, state);
@@ -184,7 +184,7 @@ export class TaskRecord implements TaskView {
 
 const phaseOrder = { created: 0, running: 1, exited: 2, lost: 2 } as const;
 
-/** Images of the tasks that run or are going to; a finished task needs its images no longer. */
+/** Images of tasks that are running or about to; a finished task no longer needs its images. */
 export function imagesInUse(tasks: readonly TaskView[]): readonly string[] {
   const unfinished = tasks.filter(({ status }) => !isFinal(status.state));
   return unfinished.flatMap(({ task }) => containersOf(task).map(({ spec }) => spec.image));

@@ -1,4 +1,4 @@
-/** Reading a task's spec: names, order and defaults of its containers, and what the managers want of it. */
+/** Reads a task's spec: its containers' names, order and defaults, and its desired state. */
 import { ContainerSpec, Task, TaskSpec, TaskState, TaskStatus } from '#proto';
 import type { ImageDigest, NodeDescription, TaskFacts } from '#proto';
 import type { ContainerState } from '../runtime/port.ts';
@@ -8,7 +8,7 @@ export interface TaskContainer {
   readonly name: string;
   /** Starts before the main containers, and runs to completion unless it is a sidecar. */
   readonly isInit: boolean;
-  /** Runs beside the main containers, and stops after them. */
+  /** Runs alongside the main containers, and stops after them. */
   readonly isSidecar: boolean;
   readonly spec: ContainerSpec;
 }
@@ -17,7 +17,7 @@ export function containerName(spec: ContainerSpec): string {
   return spec.name === '' ? 'main' : spec.name;
 }
 
-/** `<task id>.<container name>`: the same on every try, which makes the steps idempotent. */
+/** `<task id>.<container name>`: the same on every attempt, which makes the steps idempotent. */
 export function containerId(taskId: string, name: string): string {
   return `${taskId}.${name}`;
 }
@@ -46,7 +46,7 @@ function withDigest(spec: ContainerSpec, digests: readonly ImageDigest[]): Conta
     : { ...spec, image: `${spec.image}@${found}` };
 }
 
-/** What templates can show of the task. */
+/** The task's data that is available to templates. */
 export function factsOf(task: Task, node: NodeDescription): TaskFacts {
   return {
     serviceId: task.serviceId,

@@ -5,7 +5,7 @@ import type { TaskView } from './task-record.ts';
 const sum = (all: readonly ContainerStats[], of: (one: ContainerStats) => number): number =>
   all.reduce((total, one) => total + of(one), 0);
 
-/** What the running containers of a task use together; undefined if there is none. Reading takes 0.2 ms. */
+/** The combined resource usage of a task's running containers; undefined if there are none. Reading takes 0.2 ms. */
 export function taskStats(
   { task, containers }: Pick<TaskView, 'task' | 'containers'>,
   runtime: Pick<Runtime, 'stats'>,

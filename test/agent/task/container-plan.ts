@@ -72,7 +72,7 @@ test('an image without a default command needs one in the spec', (t) => {
   t.is(error?.message, 'image web:1 has no default command: specify one after the image');
 });
 
-test('environment: the spec wins, then Tessera’s variables, then the image, then the default', (t) => {
+test('environment: the spec takes precedence, then Tessera’s variables, then the image, then the default', (t) => {
   const { env } = planOf(
     { env: ['A=spec', 'TESSERA_TASK_SLOT=9', 'EMPTY='] },
     { env: ['A=image', 'B=image', 'PATH=/image', 'TESSERA_NODE_ID=image'] },
@@ -98,7 +98,7 @@ test('user and working directory come from the spec, else from the image, else r
   t.is(planOf({ user: '1:2', workingDirectory: '/s' }, { user: 'www' }).user, '1:2');
 });
 
-test('the host name is that of the spec, else the short id of the task', (t) => {
+test("the host name comes from the spec, else it is the task's short id", (t) => {
   t.is(planOf({}).hostname, 'abcdefghijkl');
   const containers = [ContainerSpec.create({ image: 'web:1', args: ['run'] })];
   const spec = TaskSpec.create({ containers, hostname: 'db' });
@@ -111,7 +111,7 @@ test('Tessera’s labels cannot be overwritten', (t) => {
   t.is(labels['tessera.task.id'], 'abcdefghijklmnopqrstuvwxy');
 });
 
-test('mounts: the task’s files, then short targets before long ones; a mount of the user wins', (t) => {
+test('mounts: the task’s files, then short targets before long ones; a user mount takes precedence', (t) => {
   const mount = (kind: MountKind, source: string, target: string) =>
     Mount.create({ kind, source, target });
   const { mounts } = planOf(

@@ -1,4 +1,4 @@
-/** A host that is cut off ends the tasks of which a slot has at most one. */
+/** A host that is cut off stops its at-most-one tasks. */
 import test from 'ava';
 import { ContainerSpec, leaseEndMs, leaseMs, TaskSpec, TaskState } from '#proto';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
@@ -23,7 +23,7 @@ const cutOff = (world: AgentWorld): void => {
   world.manager.disconnect();
 };
 
-test('a task runs on while heartbeats are answered, and through a short cut', async (t) => {
+test('a task keeps running while heartbeats are answered, and through a short outage', async (t) => {
   const world = await begun();
   await world.clock.advance(5 * 60_000);
   cutOff(world);
@@ -34,7 +34,7 @@ test('a task runs on while heartbeats are answered, and through a short cut', as
   t.is(phase(world, 'one'), 'running');
 });
 
-test('after the lease the task gets its stop signal, and fails; others run on', async (t) => {
+test('when the lease expires the task gets its stop signal and fails; other tasks keep running', async (t) => {
   const world = await begun();
   cutOff(world);
   await world.clock.advance(leaseMs - 3_000);

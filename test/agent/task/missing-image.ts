@@ -19,7 +19,7 @@ test('a task runs the digest that its service is pinned to, otherwise the tag', 
   t.is(imageOf(taskOf(`web@${digest}`, {})), `web@${digest}`);
 });
 
-test('the error for an image that was loaded on other nodes only says what to do', (t) => {
+test('the error for an image that was loaded only on other nodes says what to do', (t) => {
   const task = taskOf('web:1', { isLoaded: true });
   const notFound = new ClusterError('IMAGE_NOT_FOUND', 'not in the registry');
   const error = explainMissingImage(task, imageOf(task), notFound) as ClusterError;

@@ -94,7 +94,7 @@ const table: readonly (readonly [string, Known, string])[] = [
       containers: [container('exited', 'proxy', 0), container('exited', 'a', 0)],
       view: { signalledAtMs: new Map([['a', 0]]) },
     },
-    'status FAILED: sidecar proxy: ended too early',
+    'status FAILED: sidecar proxy: exited too early',
   ],
   [
     'a sidecar runs until the others have stopped',

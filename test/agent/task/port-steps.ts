@@ -10,7 +10,7 @@ const { STARTING, RUNNING, SHUTDOWN } = TaskState;
 const created = container('created');
 const running = container('running');
 
-/** At 100,000 ms a container runs whose port was checked for the first time `forMs` ago. */
+/** At 100,000 ms, a running container whose port was first checked `forMs` ago. */
 const checked = (
   reason: 'start' | 'stop',
   forMs: number,

@@ -22,7 +22,7 @@ async function worldWith(task: Partial<Task>): Promise<AgentWorld> {
   return world;
 }
 
-test('TestSwarmServiceTemplatingHostname: templates are expanded with values of the node and the task', async (t) => {
+test('TestSwarmServiceTemplatingHostname: templates are expanded with node and task values', async (t) => {
   const mounts = [
     Mount.create({ kind: MountKind.VOLUME, source: 'data-{{.Task.Slot}}', target: '/data' }),
   ];
