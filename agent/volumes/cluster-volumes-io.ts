@@ -21,16 +21,16 @@ import { closed, isRemovable, isReplacing, opened, received, receiving } from '.
 import type { VolumeState } from './volume-state.ts';
 import { wholeArchive } from './whole-archive.ts';
 
-/** Of the folder of a volume whose data is being deleted. */
+/** Suffix of a volume folder whose data is being deleted. */
 const removedSuffix = '.removed';
 
-/** Tasks are not paused for longer: the backup fails then. */
+/** Maximum time that tasks stay paused; after that the backup fails. */
 const pauseMsMax = 30_000;
 
 /** Under `directory`: `ID/_data` with the files, `ID/state.json`, and lists of copied files. */
 export function clusterVolumes(directory: string, log: Logger = silentLogger): ClusterVolumes {
   const volumes = new VolumeFolders(directory, log);
-  void volumes.removeRemains();
+  void volumes.removeLeftovers();
   return volumes;
 }
 
@@ -40,23 +40,23 @@ class VolumeFolders implements ClusterVolumes {
   readonly #log: Logger;
   /** Volumes whose files are being read, or replaced. */
   readonly #busy = new Map<string, 'reading' | 'writing'>();
-  /** The end of the last short work on each volume. Tasks that start together take turns. */
-  readonly #turns = new Map<string, Promise<void>>();
+  /** Completion of the last short operation on each volume. Serializes tasks that start together. */
+  readonly #queues = new Map<string, Promise<void>>();
 
   constructor(directory: string, log: Logger) {
     this.#directory = directory;
     this.#log = log;
   }
 
-  /** Copies and removals that the end of an earlier agent has interrupted: they may be as large as the volumes. */
-  async removeRemains(): Promise<void> {
+  /** Cleans up copies and removals that an agent exit interrupted: they may be as large as the volumes. */
+  async removeLeftovers(): Promise<void> {
     for (const name of await readdir(this.#directory).catch(() => [])) {
       const path = join(this.#directory, name);
       const parts = await readdir(path).catch(() => []);
       const isRemoved = name.endsWith(removedSuffix);
-      if (!isRemoved && !parts.some((part) => remains.includes(part))) continue;
+      if (!isRemoved && !parts.some((part) => leftovers.includes(part))) continue;
       const remove = isRemoved ? () => rm(path, { recursive: true, force: true }) : removeCopies;
-      await this.#alone(name.replace(removedSuffix, ''), remove).catch((error: unknown) =>
+      await this.#exclusive(name.replace(removedSuffix, ''), remove).catch((error: unknown) =>
         this.#log.warn('old copies of a volume were not removed', { path, err: messageOf(error) }),
       );
     }
@@ -88,8 +88,8 @@ class VolumeFolders implements ClusterVolumes {
   }
 
   release(volumeId: string, isUsed: () => boolean): Promise<void> {
-    return this.#aloneInTurn(volumeId, async (path) => {
-      // A task that comes later has to wait, and mounts it again.
+    return this.#queuedExclusive(volumeId, async (path) => {
+      // A later task has to wait, and then mounts it again.
       if (!isUsed()) await unmountStorage(path);
     });
   }
@@ -108,7 +108,7 @@ class VolumeFolders implements ClusterVolumes {
       else {
         const copy = randomUUID();
         const kind = mode === VolumeSendMode.FINAL ? 'final' : 'ahead';
-        // The receiver takes the name of the copy from here.
+        // The receiver takes the copy's name from this first chunk.
         yield Buffer.from(copy);
         yield* outputOf('reading the volume', sendScript, [path, copy, base, kind], signal);
       }
@@ -118,8 +118,8 @@ class VolumeFolders implements ClusterVolumes {
   }
 
   prepare({ volumeId, epoch, mode }: WorkReceiveVolume): Promise<string> {
-    return this.#alone(volumeId, async (path) => {
-      // The present data stays until the archive is complete.
+    return this.#exclusive(volumeId, async (path) => {
+      // The current data stays until the archive is complete.
       if (mode === VolumeSendMode.ARCHIVE) {
         receiving(await readState(path), epoch);
         await mkdir(path, { recursive: true });
@@ -135,7 +135,7 @@ class VolumeFolders implements ClusterVolumes {
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
-    return this.#alone(volumeId, async (path) => {
+    return this.#exclusive(volumeId, async (path) => {
       let copy = '';
       if (mode === VolumeSendMode.ARCHIVE) {
         await keepData(path);
@@ -160,7 +160,7 @@ class VolumeFolders implements ClusterVolumes {
   }
 
   async remove({ volumeId, epoch }: { volumeId: string; epoch: number }): Promise<void> {
-    await this.#alone(volumeId, async (path) => {
+    await this.#exclusive(volumeId, async (path) => {
       if (!isRemovable(await readState(path), epoch)) return;
       // Otherwise the files on a server would be deleted.
       await unmountStorage(path);
@@ -199,7 +199,10 @@ class VolumeFolders implements ClusterVolumes {
     const present = this.#busy.get(volumeId);
     if (present !== undefined) {
       const work = present === 'reading' ? 'a backup or move' : 'a restore or move';
-      throw new ClusterError('UNAVAILABLE', `${work} of the volume is under way: try again later`);
+      throw new ClusterError(
+        'UNAVAILABLE',
+        `${work} of the volume is in progress: try again later`,
+      );
     }
     this.#busy.set(volumeId, how);
     return path;
@@ -212,31 +215,31 @@ class VolumeFolders implements ClusterVolumes {
 
   /** Changes the state only: possible while the files are being read. */
   #brief<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
-    return this.#inTurn(volumeId, () =>
+    return this.#queued(volumeId, () =>
       this.#busy.get(volumeId) === 'reading'
         ? asRuntimeError(() => work(this.#pathOf(volumeId)))
-        : this.#alone(volumeId, work),
+        : this.#exclusive(volumeId, work),
     );
   }
 
-  #aloneInTurn<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
-    return this.#inTurn(volumeId, () => this.#alone(volumeId, work));
+  #queuedExclusive<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
+    return this.#queued(volumeId, () => this.#exclusive(volumeId, work));
   }
 
-  async #inTurn<T>(volumeId: string, act: () => Promise<T>): Promise<T> {
-    const before = this.#turns.get(volumeId);
+  async #queued<T>(volumeId: string, act: () => Promise<T>): Promise<T> {
+    const before = this.#queues.get(volumeId);
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#turns.set(volumeId, promise);
+    this.#queues.set(volumeId, promise);
     try {
       await before;
       return await act();
     } finally {
-      if (this.#turns.get(volumeId) === promise) this.#turns.delete(volumeId);
+      if (this.#queues.get(volumeId) === promise) this.#queues.delete(volumeId);
       resolve();
     }
   }
 
-  async #alone<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
+  async #exclusive<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
     const path = this.#take(volumeId, 'writing');
     try {
       return await asRuntimeError(() => work(path));
@@ -245,7 +248,7 @@ class VolumeFolders implements ClusterVolumes {
     }
   }
 
-  /** The new state is durable before it counts. */
+  /** The new state is durable before it takes effect. */
   async #change(
     path: string,
     next: (state: VolumeState | undefined) => VolumeState,
@@ -275,18 +278,18 @@ class VolumeFolders implements ClusterVolumes {
   async #mounted(volume: TaskVolume, signal: AbortSignal): Promise<string> {
     const bound = await boundFolder(volume);
     if (bound !== undefined) return bound;
-    const target = await this.#aloneInTurn(volume.volumeId, (path) =>
+    const target = await this.#queuedExclusive(volume.volumeId, (path) =>
       mountStorage(path, volume, signal),
     );
-    // Outside of its turn, so that a server that is gone delays only the tasks that need it.
+    // Outside the volume's queue, so that a dead server delays only the tasks that need it.
     await pathExists(target);
     return target;
   }
 }
 
 /**
- * Files that are in use are copied first, and the copy is completed while the containers are paused: the archive has them as
- * after a power cut, which databases recover from.
+ * Files in use are copied first, and the copy is completed while the containers are paused: the archive is
+ * crash-consistent, like after a power cut, which databases recover from.
  */
 async function* archive(
   path: string,
@@ -318,10 +321,10 @@ async function* archive(
   }
 }
 
-/** In the folder of a volume: its restored files, those before, and the files of an archive. */
-const remains: readonly string[] = ['_new', '_old', 'archive'];
+/** Leftovers in a volume's folder: restored files, the files they replace, and the staging copy for an archive. */
+const leftovers: readonly string[] = ['_new', '_old', 'archive'];
 
-/** A restore that was interrupted between its two renames has left no data under its name. */
+/** A restore interrupted between its two renames leaves no `_data`: moves the old data back. */
 async function keepData(path: string): Promise<void> {
   const data = join(path, '_data');
   const isMissing = await access(data).then(
@@ -333,7 +336,7 @@ async function keepData(path: string): Promise<void> {
 
 async function removeCopies(path: string): Promise<void> {
   await keepData(path);
-  for (const name of remains) await rm(join(path, name), { recursive: true, force: true });
+  for (const name of leftovers) await rm(join(path, name), { recursive: true, force: true });
 }
 
 async function asRuntimeError<T>(work: () => Promise<T>): Promise<T> {
@@ -362,10 +365,10 @@ function ignoreMissing(error: unknown): void {
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
 }
 
-/** Of the UUID at the beginning of a copy. */
+/** Length of the UUID at the start of a copy. */
 const nameBytes = 36;
 
-/** The stream after the name of the copy. */
+/** The stream after the copy's name. */
 async function* withoutName(
   chunks: AsyncIterable<Uint8Array>,
   onName: (name: string) => void,

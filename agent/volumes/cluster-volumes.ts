@@ -1,4 +1,4 @@
-/** The data of the cluster's volumes on this host, as a port. Real: `cluster-volumes-io.ts`. */
+/** Port for the data of cluster volumes on this host. Real: `cluster-volumes-io.ts`. */
 import type {
   TaskVolume,
   WorkReceiveVolume,
@@ -7,17 +7,17 @@ import type {
   WorkStoreBackup,
 } from '#proto';
 
-/** Calls for one volume do not overlap: UNAVAILABLE while another one is being done. RUNTIME_ERROR for errors of the host. */
+/** Calls for one volume do not overlap: UNAVAILABLE while another is in progress. RUNTIME_ERROR for host errors. */
 export interface ClusterVolumes {
   /** The path for containers; created for a new volume. FAILED_PRECONDITION if the data is elsewhere. */
   open(volume: TaskVolume, signal: AbortSignal): Promise<string>;
   /** From now on tasks up to this epoch cannot use the data here. */
   close(volumeId: string, epoch: number): Promise<void>;
-  /** Unmounts storage that docker's options name, unless `isUsed` then. */
+  /** Unmounts storage specified by docker's options, unless `isUsed` is true at that point. */
   release(volumeId: string, isUsed: () => boolean): Promise<void>;
   /**
    * The data, as `receive` expects it; with mode ARCHIVE a tar archive. `pids`: processes of the containers that use the
-   * volume. They are paused for the end of an archive.
+   * volume. They are paused for an archive's final pass.
    */
   send(
     request: WorkSendVolume,
@@ -26,7 +26,7 @@ export interface ClusterVolumes {
   ): AsyncIterable<Uint8Array>;
   /** Whether the container of this process is paused for an archive. */
   isPaused(pid: number): boolean;
-  /** Names the copy that the host has already; empty = none. Call it before `receive`. */
+  /** Returns the name of the copy that the host already has; empty = none. Call it before `receive`. */
   prepare(request: WorkReceiveVolume): Promise<string>;
   /** Resolves when the data is durable. */
   receive(
@@ -35,7 +35,7 @@ export interface ClusterVolumes {
     signal: AbortSignal,
   ): Promise<void>;
   remove(request: WorkRemoveVolume): Promise<void>;
-  /** Writes an archive into a folder of the host, and deletes older ones. */
+  /** Writes an archive into a host folder, and deletes older ones. */
   storeBackup(
     request: WorkStoreBackup,
     chunks: AsyncIterable<Uint8Array>,

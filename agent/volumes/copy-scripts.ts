@@ -1,22 +1,22 @@
 /**
- * Shell scripts that copy the files of a volume with tar: owners, modes, times, extended attributes, access lists, hard
+ * Shell scripts that copy a volume's files with tar: owners, modes, times, extended attributes, ACLs, hard
  * links, holes, devices and sockets. They need only tools that every Linux distribution has.
  *
- * A copy is a stream of two lists, each after its length, and a tar archive. The first list has every path with its type, so
- * that the receiver deletes what is gone; the second one has the sockets, which tar leaves out.
+ * A copy is a stream of two lists, each length-prefixed, and a tar archive. The first list has every path with its type, so
+ * that the receiver can delete removed files; the second has the sockets, which tar skips.
  *
  * The sender remembers the change time (ctime) of every file in a list named after the copy. The next copy has only files
  * that differ from it. Files that changed while the list was made are always copied again: their times are not exact enough.
- * Writing out the file system first makes sure that later changes through memory maps get a new time.
+ * Syncing the file system first ensures that later changes through memory maps get a new time.
  *
- * Tasks may use the volume meanwhile, and replace a folder by a link to one of the host. So no link in it is followed, if the
- * kernel supports that (5.10 and later).
+ * Tasks may use the volume during the copy, and replace a folder with a link to a host folder. So no link in it is
+ * followed, if the kernel supports that (5.10 and later).
  */
 const guard = `
 mount --bind _data _data && mount -o remount,bind,nosymfollow _data || true
 `;
 
-/** Arguments: folder of the volume, new copy, copy that the receiver has or "", "ahead" or "final". */
+/** Arguments: volume folder, new copy, copy that the receiver has or "", "ahead" or "final". */
 export const sendScript = `
 set -euo pipefail
 cd "$1"; new=$2 base=$3 mode=$4
@@ -42,7 +42,7 @@ tar --create --file=- --null --no-recursion --files-from=../copies/changed --for
 [ "$code" = 0 ] || { [ "$code" = 1 ] && [ "$mode" = ahead ]; }
 `;
 
-/** Arguments: folder of the volume. */
+/** Arguments: volume folder. */
 export const receiveScript = `
 set -euo pipefail
 cd "$1"
@@ -78,7 +78,7 @@ tar --create --file=- --format=pax --pax-option=delete=atime,delete=ctime --xatt
 [ "$code" -le 1 ]
 `;
 
-/** Replaces all files by those of an archive, once it is complete. Arguments: folder of the volume. */
+/** Replaces all files with an archive's files, once it is complete. Arguments: volume folder. */
 export const restoreScript = `
 set -euo pipefail
 cd "$1"
@@ -94,8 +94,8 @@ rm -rf _old
 `;
 
 /**
- * Writes an archive, which has the secrets of the volume: only root can read it. Before that it removes parts of the same
- * volume that nobody has written to for an hour: their host went down. Arguments: path, name of the volume.
+ * Writes an archive that only root can read, since the volume may hold secrets. First removes partial backups of the same
+ * volume that have not been written to for an hour: their host went down. Arguments: path, volume name.
  */
 export const backupScript = `
 set -eu; umask 077

@@ -11,7 +11,7 @@ const mountDeadlineMs = 60_000;
 
 type Mounted = Pick<TaskVolume, 'name' | 'options'>;
 
-/** The folder of the host that the volume is; undefined if it has to be mounted. INVALID_SPEC, UNAVAILABLE. */
+/** The host folder that backs the volume; undefined if it has to be mounted. INVALID_SPEC, UNAVAILABLE. */
 export async function boundFolder({ name, options }: Mounted): Promise<string | undefined> {
   const { type = 'none', device = '' } = options;
   const words = wordsOf(options);
@@ -25,7 +25,7 @@ export async function boundFolder({ name, options }: Mounted): Promise<string | 
 const wordsOf = ({ o = '' }: TaskVolume['options']): readonly string[] =>
   o.split(',').filter((word) => word !== '');
 
-/** `path`: folder of the volume. Returns where it is mounted. */
+/** `path`: the volume's folder. Returns where it is mounted. */
 export async function mountStorage(
   path: string,
   { name, options }: Mounted,
@@ -48,11 +48,11 @@ export async function mountStorage(
   throw new ClusterError('RUNTIME_ERROR', `volume ${name} cannot be mounted: ${why}`);
 }
 
-/** Also if its server does not answer. RUNTIME_ERROR if it is still mounted. */
+/** Works even if its server is down. RUNTIME_ERROR if it is still mounted. */
 export async function unmountStorage(path: string): Promise<void> {
   const target = join(path, '_mount');
   if (!(await isMounted(target))) return;
-  // Without the helper of the file system, which may ask the server.
+  // Skips the file system's umount helper, which may contact the server.
   await runCommand(['umount', '--lazy', '--internal-only', target]);
   if (await isMounted(target))
     throw new ClusterError('RUNTIME_ERROR', `${target} is still mounted`);

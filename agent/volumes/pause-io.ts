@@ -7,8 +7,8 @@ import { ClusterError } from '#lib';
 import { toolEnvironment } from '../host/command-io.ts';
 
 /**
- * The processes continue when the standard input ends: also if the agent is killed. Arguments: control files, of cgroups v2
- * or v1.
+ * The processes resume when standard input closes, which also happens if the agent is killed. Arguments: cgroup v2
+ * or v1 control files.
  */
 const script = `
 pause() {
@@ -32,7 +32,7 @@ for file; do
 done
 `;
 
-/** The control file of the process's cgroup; undefined if the process has ended. */
+/** The control file of the process's cgroup; undefined if the process has exited. */
 async function freezerOf(pid: number): Promise<string | undefined> {
   const text = await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '');
   if (text === '') return undefined;
@@ -53,7 +53,7 @@ async function resume(file: string): Promise<void> {
   try {
     await writeFile(file, file.endsWith('/freezer.state') ? 'THAWED' : '0');
   } catch (error) {
-    // The container has ended.
+    // The container has exited.
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!['ENOENT', 'ENODEV'].includes(code)) throw error;
   }
@@ -88,7 +88,7 @@ export async function whilePaused<T>(pids: readonly number[], work: () => Promis
     try {
       await ended;
     } finally {
-      // Again, in case that the script was killed.
+      // Again, in case the script was killed.
       await Promise.all(files.map(resume));
       for (const pid of pids) paused.delete(pid);
     }

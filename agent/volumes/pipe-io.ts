@@ -1,4 +1,4 @@
-/** Runs scripts that read or write the data of volumes, as streams of any length. */
+/** Runs scripts that read or write volume data, as streams of any length. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { Readable } from 'node:stream';
@@ -18,15 +18,15 @@ function start(what: string, script: string, args: readonly string[], signal: Ab
   signal.throwIfAborted();
   // If the agent dies, or this is aborted, all processes of the script are killed.
   const wrapper = ['--pdeathsig', 'KILL', 'unshare', '--pid', '--fork', '--kill-child'];
-  // For mounts of the script. What the host unmounts is not kept busy.
+  // A separate mount namespace for the script; what the host unmounts is not kept busy.
   const mounts = ['--mount', '--propagation', 'slave'];
-  // Its standard input is a socket, with which bash would read the .bashrc of root.
+  // Its standard input is a socket, with which bash would read root's .bashrc.
   const shell = ['bash', '--norc', '-c', script, what];
   const child = spawn('setpriv', [...wrapper, ...mounts, ...shell, ...args], {
     stdio: ['pipe', 'pipe', 'pipe'],
     env: toolEnvironment,
   });
-  // `feedTo` sees it too; without a listener it would end this process.
+  // `feedTo` sees it too; without a listener it would crash this process.
   child.stdin.on('error', () => undefined);
   let text = '';
   child.stderr.on('data', (part: Buffer) => (text = `${text}${part.toString()}`.slice(-4_096)));
@@ -53,7 +53,7 @@ function start(what: string, script: string, args: readonly string[], signal: Ab
 const failed = (what: string, why: string): ClusterError =>
   new ClusterError('RUNTIME_ERROR', `${what} failed: ${why}`);
 
-/** What the script prints. Throws its error at the end. */
+/** What the script prints. Throws after the output if it failed. */
 export async function* outputOf(
   what: string,
   script: string,
@@ -88,7 +88,7 @@ export async function feedTo(
       yield* chunks;
     } catch (error) {
       cutOff = { error };
-      // It must not take the end of its input for the end of the data, and keep a part of them as the whole.
+      // The script must not mistake EOF for the end of the data, and keep partial data as if it were complete.
       child.kill('SIGKILL');
       await done.catch(() => undefined);
       throw error;
@@ -97,10 +97,10 @@ export async function feedTo(
   try {
     await pipeline(Readable.from(source()), child.stdin);
   } catch (error) {
-    // The script has ended early, and says why: the pipe only reports that it is closed.
+    // The script exited early and has the real error: the pipe only reports that it is closed.
     if (cutOff === undefined) await done;
     child.kill('SIGKILL');
-    // Then nothing writes any more.
+    // Wait for its exit, so that nothing is still writing.
     await done.catch(() => undefined);
     throw cutOff === undefined ? error : cutOff.error;
   }

@@ -1,19 +1,19 @@
 /**
- * What a node knows of a volume of the cluster: whether tasks may use the data here. It is on disk, so that two nodes never
+ * What a node knows about a cluster volume: whether tasks may use the data here. It is on disk, so that two nodes never
  * write to the same volume, whatever the managers have missed or repeated.
  */
 import { ClusterError } from '#lib';
 import type { TaskVolume } from '#proto';
 
 export interface VolumeState {
-  /** Incremented by the managers whenever the data gets another node or another content. */
+  /** Incremented by the managers whenever the data moves to another node or is replaced. */
   readonly epoch: number;
   /**
-   * `open`: tasks use it. `closed`: another node gets the data, and tasks up to this epoch are refused. `receiving`: the data
-   * is incomplete. `received`: complete, and not used yet.
+   * `open`: tasks use it. `closed`: another node gets the data, and tasks up to this epoch are rejected. `receiving`:
+   * the data is incomplete. `received`: complete, and not used yet.
    */
   readonly phase: 'open' | 'closed' | 'receiving' | 'received';
-  /** Names the last complete copy from another node; empty = none. The sender knows what has changed since. */
+  /** Names the last complete copy from another node; empty = none. The sender tracks what has changed since. */
   readonly copy: string;
 }
 
@@ -46,7 +46,7 @@ export function closed(state: VolumeState | undefined, epoch: number): VolumeSta
   return { ...state, epoch, phase: 'closed' };
 }
 
-/** `epoch`: that of the volume once it is here. */
+/** `epoch`: the volume's epoch once it is here. */
 export function receiving(state: VolumeState | undefined, epoch: number): VolumeState {
   if (state === undefined) return { epoch, phase: 'receiving', copy: '' };
   if (
@@ -59,7 +59,7 @@ export function receiving(state: VolumeState | undefined, epoch: number): Volume
 }
 
 /**
- * After all files of a copy are durable. The final one leaves `copy` as it is: if it is repeated, it again contains all that
+ * After all files of a copy are durable. The final copy leaves `copy` unchanged: a retry again contains all that
  * has changed since then.
  */
 export function received(state: VolumeState, copy: string, isFinal: boolean): VolumeState {

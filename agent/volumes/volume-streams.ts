@@ -1,4 +1,4 @@
-/** Copies of volumes from node to node, as streams that do not pass through the leader. */
+/** Node-to-node volume copies, as streams that do not pass through the leader. */
 import { ClusterError } from '#lib';
 import { VolumeSendMode, WorkSendVolume } from '#proto';
 import type { NodeStream } from '#proto';
@@ -46,7 +46,7 @@ interface Arrival {
   readonly done: () => void;
 }
 
-/** Both ends of such a stream. */
+/** The sending and receiving ends of volume streams. */
 export class VolumeStreams {
   readonly #volumes: ClusterVolumes;
   readonly #tasks: () => readonly TaskView[];
@@ -75,7 +75,7 @@ export class VolumeStreams {
       reject(signal.reason);
       // If it has arrived and is not read to the end, the other node would wait forever, with the volume locked.
       const giveUp = ({ stream, done }: Arrival): void => {
-        stream.fail(new ClusterError('CANCELLED', 'the node no longer waits for this volume'));
+        stream.fail(new ClusterError('CANCELLED', 'the node is no longer expecting this volume'));
         done();
       };
       promise.then(giveUp, () => undefined);
@@ -95,7 +95,7 @@ export class VolumeStreams {
     const take = this.#awaited.get(id);
     this.#awaited.delete(id);
     if (take === undefined)
-      throw new ClusterError('FAILED_PRECONDITION', 'the node does not wait for this volume');
+      throw new ClusterError('FAILED_PRECONDITION', 'the node is not expecting this volume');
     const { promise, resolve } = Promise.withResolvers<void>();
     take({ stream, done: resolve });
     await promise;

@@ -4,7 +4,7 @@ import { ClusterError } from '#lib';
 const endBytes = 1_024;
 
 /**
- * The unchanged archive; RUNTIME_ERROR if its end is missing. tar does not notice when an archive is cut off between
+ * Passes the archive through; RUNTIME_ERROR if its end is missing. tar does not notice when an archive is cut off between
  * two files.
  */
 export async function* wholeArchive(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

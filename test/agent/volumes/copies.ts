@@ -1,4 +1,4 @@
-/** Volumes on real folders: what a copy keeps, and when tasks are refused. Runs as root, as the agent does. */
+/** Volumes on real folders: what a copy keeps, and when tasks are rejected. Runs as root, as the agent does. */
 import { execFileSync } from 'node:child_process';
 import {
   closeSync,
@@ -22,7 +22,7 @@ import { poll } from '#test/_support/poll';
 const { AHEAD, FINAL, ARCHIVE } = VolumeSendMode;
 const { signal } = new AbortController();
 const volumeId = 'v1';
-/** Above the highest one: the volume is in use, and there is nothing to pause. */
+/** Above the highest possible pid: the volume is in use, and there is nothing to pause. */
 const endedPid = 4_194_305;
 const root = mkdtempSync(join(tmpdir(), 'tessera-volumes-'));
 test.after.always(() => rmSync(root, { recursive: true, force: true }));
@@ -68,7 +68,7 @@ const listing = (folder: string): string =>
       -printf '%P %y %m %U %G %n %s %T@ %l\\n' | sort; find . -type f -exec sha256sum {} + | sort`,
   );
 
-/** Mounts a folder that everybody waits for who asks for it, until the returned file is closed. */
+/** Mounts a folder on which every access blocks, until the returned file is closed. */
 function deadServer(folder: string): number {
   const server = openSync('/dev/fuse', 'r+');
   const options = 'fd=3,rootmode=40000,user_id=0,group_id=0';
@@ -106,7 +106,7 @@ test('a copy has the same files, and the next one only what has changed', async 
   t.is(sh(target, 'du -k sparse').split('\t')[0], '0');
 });
 
-test('a node that gave the data away refuses the tasks that it had', async (t) => {
+test('a node that handed the data over rejects its earlier tasks', async (t) => {
   const [from, to] = [newHost(), newHost()];
   await open(from, 1, true);
   await copy(from, to, 1, AHEAD);
@@ -117,7 +117,7 @@ test('a node that gave the data away refuses the tasks that it had', async (t) =
   await open(from, 3);
 });
 
-test('an interrupted copy is repeated, and the files of the attempt are replaced', async (t) => {
+test('an interrupted copy is repeated, and the failed attempt’s files are replaced', async (t) => {
   const [from, to] = [newHost(), newHost()];
   const source = await open(from, 1, true);
   sh(source, 'head -c 3000000 /dev/urandom >big; echo x >small');
@@ -137,7 +137,7 @@ test('an interrupted copy is repeated, and the files of the attempt are replaced
   t.is(listing(await open(to, 2)), listing(source));
 });
 
-test('a copy has no files of the host, even if a task replaces a folder by a link meanwhile', async (t) => {
+test('a copy has no host files, even if a task replaces a folder with a link during it', async (t) => {
   const [from, to] = [newHost(), newHost()];
   const source = await open(from, 1, true);
   const outside = mkdtempSync(join(root, 'outside'));
@@ -181,7 +181,7 @@ test('a copy changes no files outside of the volume', async (t) => {
   t.is(sh(outside, 'cat file'), 'kept\n');
 });
 
-test('a volume that starts empty puts older data aside, and an old removal does no harm', async (t) => {
+test('a volume that starts empty moves older data aside, and a stale removal is harmless', async (t) => {
   const host = newHost();
   const folder = await open(host, 1, true);
   writeFileSync(join(folder, 'old'), '');
@@ -227,7 +227,7 @@ test('storage that the host mounts is unmounted when no task uses it, and leaves
   t.is(sh(await open(local, 1), `cat ${own}`), 'kept');
 });
 
-test('storage whose server is gone blocks nothing else, and is unmounted without it', async (t) => {
+test('storage whose server is down blocks nothing else, and is unmounted without the server', async (t) => {
   const host = newHost();
   const volume = TaskVolume.create({ name: 'nfs', volumeId, options: { type: 'tmpfs' } });
   const folder = await host.open(volume, signal);
@@ -303,7 +303,7 @@ test('a crash during a restore or backup loses no data and leaves no copies', as
   await poll('only the data', () => readdirSync(join(folder, '..')).join() === '_data,state.json');
 });
 
-test('what a crash left of a removed volume is deleted; remains that stay are logged', async (t) => {
+test("a removed volume's leftovers after a crash are deleted; failures to delete them are logged", async (t) => {
   const folder = join(root, `host${++count}`);
   sh('/', `mkdir -p '${folder}/v1.removed/_data' '${folder}/v2/_new'`);
   // Root can delete everything else.
@@ -319,7 +319,7 @@ test('what a crash left of a removed volume is deleted; remains that stay are lo
   await poll('only the other', () => readdirSync(folder).join() === 'v2');
 });
 
-test('a backup that was interrupted leaves no part of it', async (t) => {
+test('an interrupted backup leaves no partial file', async (t) => {
   const host = newHost();
   const directory = join(root, 'backups');
   const request = { directory, volumeName: 'db', atMs: Date.UTC(2026, 0, 2), keep: 2 };

@@ -4,7 +4,7 @@ import test from 'ava';
 import { isPaused, whilePaused } from '#agent/volumes/pause-io';
 import { poll } from '#test/_support/poll';
 
-/** Folder of a new cgroup, v1 or v2; undefined where this process cannot make one. */
+/** Folder of a new cgroup, v1 or v2; undefined where this process cannot create one. */
 function newGroup(): string | undefined {
   const root = ['/sys/fs/cgroup/freezer', '/sys/fs/cgroup'].find((path) =>
     existsSync(`${path}/cgroup.procs`),
@@ -19,7 +19,7 @@ function newGroup(): string | undefined {
   }
 }
 
-test('processes stand still while the work is done, and continue afterwards', async (t) => {
+test('processes are frozen while the work runs, and resume afterwards', async (t) => {
   const group = newGroup();
   if (group === undefined) {
     t.pass('no cgroups');
@@ -49,7 +49,7 @@ test('processes stand still while the work is done, and continue afterwards', as
     t.is(times[0], times[1]);
     t.false(isPaused(pid));
     t.true(await isWorking());
-    // What pauses them may be killed, for example when memory runs out.
+    // The script that pauses them may be killed, for example when memory runs out.
     await whilePaused([pid], () =>
       poll('the script is killed', () => {
         execFileSync('pkill', ['-KILL', '-P', String(process.pid), '-f', group]);

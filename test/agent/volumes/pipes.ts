@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { feedTo } from '#agent/volumes/pipe-io';
 
-test('a script whose data is cut off never sees its end', async (t) => {
+test('a script whose data is cut off never sees EOF', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'tessera-pipes-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   async function* cutOff(): AsyncGenerator<Uint8Array> {

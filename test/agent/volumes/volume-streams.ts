@@ -4,7 +4,7 @@ import type { NodeStream } from '#proto';
 import { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
 import { VolumeStreams } from '#agent/volumes/volume-streams';
 
-test('a copy that arrives and is never read ends with its request, so that the other node can send again', async (t) => {
+test('an unread copy is closed with its request, so that the other node can send again', async (t) => {
   const streams = new VolumeStreams(new SimulatedVolumes(), () => []);
   const request = new AbortController();
   streams.expect('copy1', request.signal);
