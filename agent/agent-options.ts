@@ -16,41 +16,41 @@ import type { NetworkDiagnostics } from './requests/network-diagnostics.ts';
 
 export interface AgentOptions {
   readonly nodeId: string;
-  /** host:port or host under which other nodes reach this one; empty = the source address that the managers see. */
+  /** host:port or host at which other nodes reach this one; empty = the source address that the managers see. */
   readonly address: string;
   readonly runtime: Runtime;
   readonly networks: TaskNetworks;
-  /** Left out on a simulated host. */
+  /** Omitted on a simulated host. */
   readonly taskGuard?: TaskGuard;
-  /** For health checks of ports; left out on a simulated host. */
+  /** For port health checks; omitted on a simulated host. */
   readonly openNetworkProbe?: OpenNetworkProbe;
-  /** Get network changes in this order. */
+  /** Notified of network changes in this order. */
   readonly networkConsumers: readonly NetworkConsumer[];
-  /** False on a host without IPv6: its networks have IPv4 alone. Default true. */
+  /** False on a host without IPv6: its networks are IPv4-only. Default true. */
   readonly hasIpv6?: boolean;
-  /** The node joins no network that contains one of its own addresses. Default: it has none. */
+  /** The node does not join a network that contains one of these addresses. Default: none. */
   readonly hostAddresses?: () => readonly string[];
-  /** Answers network diagnostics; left out on a host without networks of its own. */
+  /** Answers network diagnostics; omitted on a host without networks of its own. */
   readonly networkDiagnostics?: NetworkDiagnostics;
-  /** Installs packages of Tessera; left out on a simulated host. */
+  /** Installs Tessera packages; omitted on a simulated host. */
   readonly upgrader?: Upgrader;
-  /** For backups of volumes; left out on a simulated host. */
+  /** For volume backups; omitted on a simulated host. */
   readonly openObject?: OpenObject;
   /** Generic resources that tasks may reserve; default none. */
   readonly genericResources?: GenericResources;
   readonly files: HostFiles;
   readonly managerClient: ManagerClient;
-  /** Left out on a simulated host. */
+  /** Omitted on a simulated host. */
   readonly connectStream?: ConnectStream;
   readonly storage: AgentStorage;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Describes this host; called at the start and every 20 s. */
+  /** Describes this host; called at startup and every 20 s. */
   readonly describe: () => Promise<NodeDescription>;
   /** What the managers send about this node: its object, their addresses, the trusted root certificate. */
   readonly onSession: (info: SessionInfo) => void;
-  /** The clock of the leader, ms since the epoch; with every heartbeat. */
+  /** Called on every heartbeat with the leader's clock, in ms since the epoch. */
   readonly onManagerTime?: (nowMs: Ms) => void;
 }

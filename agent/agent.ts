@@ -20,10 +20,10 @@ import type { StreamServer } from './streams/stream-server.ts';
 
 const describePeriodMs: Ms = 20_000;
 const describeDeadlineMs: Ms = 10_000;
-/** Assignment messages that may wait for the one before; if there are more, the session is reopened. */
+/** Maximum number of queued assignment messages; beyond it, the session is reopened. */
 const changesPendingMax = 1_000;
 const bootRetry = { baseMs: 200, maxMs: 5_000, jitter: 0.3 } as const;
-/** Changes of assignments that are not urgent are saved together after this. */
+/** Non-urgent assignment changes are batched and saved after this delay. */
 const saveSoonMs: Ms = 500;
 const stopDeadlineMs: Ms = 5_000;
 
@@ -44,7 +44,7 @@ export class Agent {
   readonly #ready = deferred<void>();
   #description = NodeDescriptionMessage.create();
   #describeTimer: Timer | undefined;
-  /** Messages that were received and are not applied yet, one after the other. */
+  /** Queue of received messages, which are applied in order. */
   #changes: Promise<void> = Promise.resolve();
   #changesPending = 0;
   /** The full set of this session is applied: statuses may be sent. */
@@ -53,7 +53,7 @@ export class Agent {
   /** Counts sessions: messages of an earlier one are ignored. */
   #generation = 0;
   #booting: Promise<void> | undefined;
-  /** Of containers that belong to no task. */
+  /** The removal in progress of containers that belong to no task. */
   #removal: Promise<void> | undefined;
 
   constructor(options: AgentOptions) {
@@ -139,7 +139,7 @@ export class Agent {
     );
   }
 
-  /** Adopts running containers, then opens the session; retries both until `stop`. Returns at once. */
+  /** Adopts running containers, then opens the session; retries both until `stop`. Returns immediately. */
   start(): void {
     this.#booting = this.#boot().catch((error: unknown) => {
       if (!this.#abort.signal.aborted)
@@ -189,7 +189,7 @@ export class Agent {
     this.#statuses.stop();
     this.#describeTimer?.cancel();
     const rest = async (): Promise<void> => {
-      // Processes may take longer to end: the state is saved meanwhile.
+      // Stream processes may be slow to exit, so the state is saved concurrently.
       const streams = this.#streams?.stop();
       await this.#reconciler.stop();
       await this.#booting;
@@ -220,8 +220,8 @@ export class Agent {
   }
 
   /**
-   * For a node that leaves the cluster: closes the session permanently, stops all tasks with their grace periods and removes
-   * everything of them. DEADLINE_EXCEEDED if some remain after `deadlineMs`. Afterwards only `stop` may be called.
+   * For a node that leaves the cluster: closes the session permanently, stops all tasks with their grace periods and
+   * cleans up after them. DEADLINE_EXCEEDED if some remain after `deadlineMs`. Afterwards only `stop` may be called.
    */
   async drainAll(deadlineMs: Ms): Promise<void> {
     const { clock, storage } = this.#options;
@@ -347,7 +347,7 @@ export class Agent {
     this.#isSettled = true;
     this.#statuses.resume(new Map(missed.map(({ task, status }) => [task.id, status])));
     if (this.#removal !== undefined) return;
-    // Not awaited: the runtime may be down for long, and assignments go on.
+    // Not awaited: the runtime may be down for a long time, and that must not block assignments.
     const remove = (signal: AbortSignal): Promise<void> => this.#reconciler.removeUnknown(signal);
     this.#removal = this.#retrying('removing unknown containers', remove)
       .catch(() => undefined)

@@ -4,14 +4,14 @@ interface Waiting {
   readonly start: () => void;
 }
 
-/** Limits how many calls run at once. Urgent calls overtake others that wait; the queue itself has no limit. */
+/** Limits how many calls run concurrently. Urgent calls jump the queue; the queue itself is unbounded. */
 export class ConcurrencyLimiter {
   readonly #limit: number;
   readonly #urgent: Waiting[] = [];
   readonly #normal: Waiting[] = [];
   #running = 0;
 
-  /** `limit`: calls at once, >= 1. */
+  /** `limit`: maximum concurrent calls, >= 1. */
   constructor(limit: number) {
     this.#limit = limit;
   }
@@ -20,7 +20,7 @@ export class ConcurrencyLimiter {
     return this.#running;
   }
 
-  /** Rejects with the signal's reason when it is aborted before `work` has its turn. */
+  /** Rejects with the signal's reason when it is aborted before `work` starts. */
   async run<T>(priority: Priority, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     if (this.#running >= this.#limit) {
       const turn = Promise.withResolvers<void>();

@@ -1,6 +1,6 @@
 /**
  * The agent runs on every node: it makes the containers of its host match the tasks that the managers assign to it, and
- * reports their statuses. From ACCEPTED on only the agent changes the status of a task.
+ * reports their statuses. From ACCEPTED onwards, only the agent changes a task's status.
  *
  *   leader ── assignments, networks ──► session/ ──► reconciler.ts ──► task/ ──► runtime/, images/, network/
  *          ◄──────── statuses ───────── session/ ◄────────────────────┘
@@ -9,24 +9,24 @@
  *
  * 1. `session/` keeps one session with the leader open. It delivers the full set of assignments first, then numbered
  *    changes; after a gap the session is reopened.
- * 2. `reconciler.ts` saves the assignments to disk and hands each task to a controller of its own (`task/`).
+ * 2. `reconciler.ts` saves the assignments to disk and hands each task to its own controller (`task/`).
  * 3. The controller asks `task/next-step.ts` what to do next, does it on the host (`task/execute-step.ts`), and asks again:
  *    image, volumes, network, files, container, start. Every step is idempotent.
  * 4. Each new status goes into an outbox and is sent until the leader has stored it.
  *
  * | folder | what it does |
  * |---|---|
- * | `session/` | connection to the managers, order of messages, outbox of statuses, list of the host's images |
- * | `task/` | the control loop of one task: next step, execution, container settings from spec and image |
+ * | `session/` | connection to the managers, message ordering, status outbox, list of the host's images |
+ * | `task/` | a task's control loop: next step, execution, container settings from spec and image |
  * | `requests/` | what managers ask for besides tasks: logs, image commands, network diagnostics |
- * | `streams/` | connections through managers to clients and other nodes: processes in tasks, copies of files |
+ * | `streams/` | connections through managers to clients and other nodes: processes in tasks, file copies |
  * | `images/` | registries, archives, image store, pruning |
  * | `network/` | what tasks see of the network: interfaces, overlays, load balancing, DNS, firewall |
  * | `runtime/` | the ports to container runtime and networks; containerd, and the simulated host of the tests |
- * | `host/` | files, state on disk, commands and health of the host |
+ * | `host/` | the host's files, on-disk state, commands and health |
  *
  * Containers do not depend on the agent: they keep running while it restarts and while no manager can be reached. What
- * survives a restart is on disk (assignments and statuses, networks, keys) and in the labels of the containers (task, stop
+ * survives a restart is on disk (assignments and statuses, networks, keys) and in container labels (task, stop
  * signal and grace period, start attempts, resources). The agent lists the containers, adopts those of known tasks, and
  * removes others only after a manager has sent the full set of assignments.
  */

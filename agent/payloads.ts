@@ -16,7 +16,7 @@ export interface PayloadsOptions {
 }
 
 /**
- * The data of the secrets and configs that the tasks of this node use, as sent by the managers. An encrypted copy is on
+ * The data of the secrets and configs that this node's tasks use, as sent by the managers. An encrypted copy is on
  * disk, so that a restarted agent can start tasks while no manager can be reached.
  */
 export class Payloads {

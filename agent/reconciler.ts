@@ -37,7 +37,7 @@ const listDeadlineMs: Ms = 30_000;
 export interface ReconcilerOptions {
   readonly nodeId: string;
   readonly networkView: NetworkView;
-  /** The network rules of this host are up to date; `driveAll` is called when that becomes true. */
+  /** This host's network rules are up to date; `driveAll` is called when that becomes true. */
   readonly areNetworksSettled: () => boolean;
   readonly runtime: Runtime;
   readonly networks: TaskNetworks;
@@ -51,19 +51,19 @@ export interface ReconcilerOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** The state of `status` is not below the one before. */
+  /** `status.state` is never lower than in the previous call. */
   readonly onStatus: (taskId: string, status: TaskStatus, isAwaited: boolean) => void;
   readonly isReported: TaskHost['isReported'];
   readonly onForgotten: (taskId: string) => void;
 }
 
-/** What exists of one task on the host. */
+/** A task's containers and network attachment, as found on the host. */
 interface Found {
   readonly containers: readonly ContainerState[];
   readonly network: NetworkAttachment | undefined;
 }
 
-/** Makes the containers of the host match the assignments. Owns the controllers of all tasks. */
+/** Makes the host's containers match the assignments. Owns the controllers of all tasks. */
 export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #tasks = new Map<string, TaskController>();
@@ -106,7 +106,7 @@ export class Reconciler {
       .toSorted((a, b) => (a.task.id < b.task.id ? -1 : 1));
   }
 
-  /** The state to save. Tasks that the managers removed are in it until they are cleaned up. */
+  /** The state to save. Tasks that the managers removed are included until they are cleaned up. */
   collect(): Savable<AgentState> {
     const controllers = [...this.#tasks.values()];
     const saved = controllers.map((controller) => ({
@@ -133,8 +133,8 @@ export class Reconciler {
   }
 
   /**
-   * Adopts the running containers of known tasks. Those of unknown tasks are left alone until `removeUnknown`.
-   * RUNTIME_UNAVAILABLE if the runtime does not answer.
+   * Adopts the running containers of known tasks. Containers of unknown tasks are left alone until `removeUnknown`.
+   * RUNTIME_UNAVAILABLE if the runtime does not respond.
    */
   async adopt(signal: AbortSignal): Promise<void> {
     const { runtime, networks, log } = this.#options;
@@ -153,7 +153,7 @@ export class Reconciler {
     this.#scheduleRelist(relistPeriodMs);
   }
 
-  /** Applies a change of the assignments, which is saved before anything is done about it. */
+  /** Applies an assignment change, which is saved before it is acted on. */
   async apply(change: AssignmentChange): Promise<void> {
     if (this.#isStopped) return;
     const added: Task[] = [];
@@ -185,7 +185,7 @@ export class Reconciler {
     for (const id of new Set([...found.keys(), ...filed])) {
       if (this.#tasks.has(id)) continue;
       const { containers, network } = found.get(id) ?? nothing;
-      log.warn('removing remains of an unknown task', {
+      log.warn('removing leftovers of an unknown task', {
         taskId: id,
         containers: containers.length,
       });
@@ -205,7 +205,7 @@ export class Reconciler {
     await empty.promise;
   }
 
-  /** A condition has changed that many tasks may wait for. */
+  /** Call when a condition changes that many tasks may be waiting for. */
   driveAll(): void {
     for (const controller of this.#tasks.values()) controller.drive();
   }
@@ -223,7 +223,7 @@ export class Reconciler {
     await Promise.all([...this.#tasks.values()].map((controller) => controller.close()));
   }
 
-  /** All containers and network attachments of Tessera on the host, by task. */
+  /** All of Tessera's containers and network attachments on the host, by task. */
   async #findAll(signal: AbortSignal): Promise<Map<string, Found>> {
     const { runtime, networks } = this.#options;
     const [states, attachments] = await Promise.all([runtime.list(signal), networks.list(signal)]);
@@ -282,7 +282,7 @@ export class Reconciler {
     const byTask = Map.groupBy(states, ({ taskId }) => taskId);
     for (const [id, task] of this.#tasks) {
       const listed = byTask.get(id) ?? [];
-      // A step ran in between, so the list may be older than its result. Exits are valid all the same.
+      // A step ran in between, so the list may be older than its result. Exits are still valid.
       if (task.isBusy || before.get(task) !== task.changes)
         for (const state of listed) task.observe(state);
       else task.relisted(listed);
@@ -363,7 +363,7 @@ export class Reconciler {
     return takeResources(genericResources, reserved, this.#heldByOthers(id));
   }
 
-  /** A finished task holds its resources until its last container has ended. */
+  /** A finished task holds its resources until its last container has exited. */
   *#heldByOthers(taskId: string): Iterable<HeldResources> {
     for (const [id, { view }] of this.#tasks)
       if (id !== taskId && view.held !== undefined && isUsing(view)) yield view.held;

@@ -11,7 +11,7 @@ const startPollMs = 200;
 
 /**
  * Lines of all containers of the requested tasks, in order for each container. Tasks that this node does not know are
- * skipped. Ends with the logs, or with `follow` when the request is cancelled.
+ * skipped. Returns when the logs end or, with `follow`, when the request is cancelled.
  */
 export async function streamLogs(request: WorkLogs, context: RequestContext): Promise<void> {
   const wanted = new Set(request.taskIds);

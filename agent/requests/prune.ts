@@ -4,7 +4,7 @@ import { imagesInUse } from '../task/task-record.ts';
 import { sendUp } from './request-context.ts';
 import type { RequestContext } from './request-context.ts';
 
-/** Sends the list of removed images; with a dry run, of those that would be removed. */
+/** Sends the list of removed images; on a dry run, the images that would be removed. */
 export async function pruneImages(work: WorkPruneImages, context: RequestContext): Promise<void> {
   const { runtime, nodeId, signal, tasks } = context;
   const { isAll = false, untilMs = 0, isDryRun = false } = work.request ?? {};

@@ -3,7 +3,7 @@ import { RegistryLogin } from '#proto';
 import type { WorkCheckRegistryLogin } from '#proto';
 import type { RequestContext } from './request-context.ts';
 
-/** Fails with the error of the registry. UNIMPLEMENTED on a host without registries. */
+/** Fails with the registry's error. UNIMPLEMENTED on a host without registries. */
 export async function checkRegistryLogin(
   request: WorkCheckRegistryLogin,
   { runtime, signal }: RequestContext,

@@ -28,33 +28,33 @@ import { checkRegistryLogin } from './registry-login.ts';
 import { upgrade } from './upgrade.ts';
 import { receiveVolume, sendVolume, storeBackup, uploadVolume } from './volumes.ts';
 
-/** Concurrent requests; more are refused with LIMIT_EXCEEDED. */
+/** Maximum concurrent requests; more are rejected with LIMIT_EXCEEDED. */
 export const requestsMax = 64;
 
 export interface RequestHandlerOptions {
   readonly nodeId: string;
   readonly runtime: Runtime;
   readonly files: HostFiles;
-  /** Left out on a host that serves no streams. */
+  /** Omitted on a host that serves no streams. */
   readonly volumeStreams?: VolumeStreams;
   readonly managerClient: ManagerClient;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
   readonly tasks: () => readonly TaskView[];
-  /** Left out on a host without networks of its own. */
+  /** Omitted on a host without networks of its own. */
   readonly networkDiagnostics?: NetworkDiagnostics;
-  /** Left out on a simulated host. */
+  /** Omitted on a simulated host. */
   readonly upgrader?: Upgrader;
-  /** Left out on a simulated host. */
+  /** Omitted on a simulated host. */
   readonly openObject?: OpenObject;
-  /** Left out on a simulated host. */
+  /** Omitted on a simulated host. */
   readonly streams?: StreamServer | undefined;
-  /** A request may have changed the images of the host. */
+  /** Called when a request may have changed the host's images. */
   readonly imagesChanged?: () => void;
 }
 
-/** Handles requests of managers beside tasks: logs, images, network diagnostics. Each has a stream of its own. */
+/** Handles manager requests other than tasks: logs, images, network diagnostics. Each has its own stream. */
 export class RequestHandler {
   readonly #options: RequestHandlerOptions;
   readonly #running = new Map<string, AbortController>();
@@ -64,7 +64,7 @@ export class RequestHandler {
     this.#options = options;
     this.#done = options.metrics.counter(
       'tessera_agent_work_total',
-      'Work requests of managers, by kind and outcome.',
+      'Work requests from managers, by kind and outcome.',
       ['kind', 'outcome'],
     );
   }
@@ -84,7 +84,7 @@ export class RequestHandler {
       ?.abort(new ClusterError('CANCELLED', 'the manager cancelled the request'));
   }
 
-  /** A new session: requests of the old one are cancelled. */
+  /** Call on a new session: cancels the old session's requests. */
   reset(): void {
     for (const id of this.#running.keys()) this.cancel(id);
   }
@@ -102,13 +102,13 @@ export class RequestHandler {
     const kind = request.kind?.kind ?? 'none';
     let stream: WorkStream | undefined;
     let outcome = 'ok';
-    // Aborts what is left of the work at the end. The stream itself must stay open until the answer is sent.
+    // Aborts any remaining work on completion. The stream itself must stay open until the response is sent.
     const over = new AbortController();
     const signal = AbortSignal.any([controller.signal, over.signal]);
     try {
       stream = managerClient.openWork(controller.signal);
       await stream.send({ body: { kind: 'id', id: request.id } });
-      // These read the stream themselves; for all others it only shows that the manager closed it.
+      // Some handlers read the stream themselves; for the others, it is only read to detect that the manager closed it.
       if (!readsStream.has(kind)) void this.#watch(request.id, stream);
       const done = await this.#answer(request, stream, signal, isRefused);
       if (done.errorCode !== '') outcome = 'refused';
@@ -139,7 +139,7 @@ export class RequestHandler {
     this.cancel(id);
   }
 
-  /** Errors of the work itself are sent as its answer. */
+  /** Errors of the work itself are sent as its response. */
   async #answer(
     request: WorkRequest,
     stream: WorkStream,

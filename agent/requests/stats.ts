@@ -4,10 +4,10 @@ import { taskStats } from '../task/task-stats.ts';
 import { sendUp } from './request-context.ts';
 import type { RequestContext } from './request-context.ts';
 
-/** Other work gets its turn after this many. */
-const tasksPerTurn = 50;
+/** Yields to the event loop after this many tasks. */
+const tasksPerBatch = 50;
 
-/** Tasks that do not run here are left out. */
+/** Tasks that do not run here are omitted. */
 export async function readStats(
   { taskIds }: WorkReadStats,
   context: RequestContext,
@@ -17,7 +17,7 @@ export async function readStats(
   const tasks: TaskStats[] = [];
   const views = context.tasks.filter(({ task }) => wanted.has(task.id));
   for (const [at, view] of views.entries()) {
-    if (at % tasksPerTurn === tasksPerTurn - 1)
+    if (at % tasksPerBatch === tasksPerBatch - 1)
       await new Promise<void>((resolve) => void clock.after(0, resolve));
     const stats = taskStats(view, runtime);
     if (stats !== undefined) tasks.push({ ...stats, readAtMs: Math.round(clock.monotonic()) });

@@ -1,4 +1,4 @@
-/** Copies, backups and removals of the cluster's volumes on this host. */
+/** Copies, backups and removals of cluster volumes on this host. */
 import { ClusterError } from '#lib';
 import { VolumeReady } from '#proto';
 import { WorkSendVolume } from '#proto';

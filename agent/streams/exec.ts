@@ -9,7 +9,7 @@ import { containerId, containersOf, isFinal } from '../task/task-spec.ts';
 import type { TaskView } from '../task/task-record.ts';
 import type { StreamHandler } from './stream-server.ts';
 
-/** For the process to start, or the files to be found. */
+/** Deadline for the process to start, or the files to be found. */
 const startDeadlineMs: Ms = 30_000;
 const taskPollMs: Ms = 100;
 
@@ -53,7 +53,7 @@ async function startProgram(
     if (action?.kind === 'process') return programs.run(id, action.process, until);
     if (action?.kind === 'readFiles') return programs.readFiles(id, action.readFiles, until);
     if (action?.kind === 'writeFiles') return programs.writeFiles(id, action.writeFiles, until);
-    throw new ClusterError('UNIMPLEMENTED', 'this node does not know the request: upgrade it');
+    throw new ClusterError('UNIMPLEMENTED', 'this node does not support this request: upgrade it');
   };
   const started = start();
   try {
@@ -69,7 +69,7 @@ async function startProgram(
   }
 }
 
-/** Waits for the start of the container, unless the task ends without. */
+/** Waits for the container to start, unless the task ends first. */
 async function attach(
   id: string,
   taskId: string,
@@ -91,14 +91,14 @@ async function attach(
   }
 }
 
-/** The one that a client is attached to, which may not have started yet. */
+/** The container that a client attaches to, which may not have started yet. */
 function firstContainer(view: TaskView | undefined): string {
   const found = view && containersOf(view.task).find((one) => one.spec.isAttached);
   if (view !== undefined && found !== undefined) return containerId(view.task.id, found.name);
   throw new ClusterError('FAILED_PRECONDITION', 'the task has no container to attach to');
 }
 
-/** `name` empty = the first one that runs, init containers last. */
+/** `name` empty = the first running container, init containers last. */
 function runningContainer(view: TaskView | undefined, name: string): string {
   const all = view === undefined ? [] : containersOf(view.task);
   const ordered = [...all.filter((one) => !one.isInit), ...all.filter((one) => one.isInit)];
@@ -113,7 +113,7 @@ function runningContainer(view: TaskView | undefined, name: string): string {
   throw new ClusterError('FAILED_PRECONDITION', 'the task is no longer running');
 }
 
-/** One program and its client. Input, output and errors have a window each, so that none of them delays the others. */
+/** One program and its client. Input, output and errors each have their own window, so that none delays the others. */
 class Exchange {
   readonly #stream: NodeStream;
   readonly #program: RunningProgram;

@@ -3,7 +3,7 @@ import type { Logger, Metrics } from '#lib';
 import { StreamHello } from '#proto';
 import type { NodeStream, WorkOpenStream } from '#proto';
 
-/** Serves one stream until it is over. A rejection is sent to the other end; the signal is aborted when the agent stops. */
+/** Serves one stream until it ends. A rejection is sent to the other end; the signal is aborted when the agent stops. */
 export type StreamHandler = (
   stream: NodeStream,
   request: Uint8Array,
@@ -15,13 +15,13 @@ export type ConnectStream = (address: string, hello: StreamHello) => Promise<Nod
 
 export interface StreamServerOptions {
   readonly connect: ConnectStream;
-  /** By kind. The managers learn the kinds in the hello of the session. */
+  /** By kind. The managers learn the kinds from the session's hello. */
   readonly handlers: ReadonlyMap<string, StreamHandler>;
   readonly log: Logger;
   readonly metrics: Metrics;
 }
 
-/** Streams at the same time; more are refused. */
+/** Maximum concurrent streams; more are rejected. */
 export const streamsMax = 256;
 
 /** Serves streams that managers request. They are independent of the session in which they were requested. */
@@ -35,7 +35,7 @@ export class StreamServer {
     this.#options = options;
     this.#done = options.metrics.counter(
       'tessera_agent_streams_total',
-      'Streams that ended, by kind and outcome: processes in tasks, copies of files.',
+      'Streams that ended, by kind and outcome: processes in tasks, file copies.',
       ['kind', 'outcome'],
     );
   }
@@ -44,7 +44,7 @@ export class StreamServer {
     return [...this.#options.handlers.keys()];
   }
 
-  /** Resolves when the stream is open. UNIMPLEMENTED for an unknown kind; LIMIT_EXCEEDED; as `ConnectStream`. */
+  /** Resolves when the stream is open. UNIMPLEMENTED for an unknown kind; LIMIT_EXCEEDED; `ConnectStream` errors. */
   async open({ kind, address, hello, request }: WorkOpenStream): Promise<void> {
     const handler = this.#options.handlers.get(kind);
     if (handler === undefined)

@@ -123,7 +123,7 @@ test('a full set replaces all assignments', async (t) => {
   );
 });
 
-test('a missing assignment message leads to a new session', async (t) => {
+test('a missing assignment message opens a new session', async (t) => {
   const world = await worldWith('t1');
   t.is(world.manager.sessions, 1);
   world.manager.skipSequence();
@@ -143,7 +143,7 @@ test('duplicate messages are applied once', async (t) => {
   t.deepEqual(world.manager.states.get('t1')?.filter((state) => state === SHUTDOWN).length, 1);
 });
 
-test('a full disk does not keep the containers that fill it, once the managers know how they ended', async (t) => {
+test('a full disk does not block removing the containers that fill it, once the managers have their final status', async (t) => {
   const world = await worldWith('t1');
   await world.clock.advance(2_000);
   world.storage.isFull = true;
@@ -158,7 +158,7 @@ test('a full disk does not keep the containers that fill it, once the managers k
   t.is(world.manager.statuses.get('t1')?.state, COMPLETE);
 });
 
-test('containers of unknown tasks are removed once the runtime answers, and nothing waits for that', async (t) => {
+test('containers of unknown tasks are removed once the runtime responds, without blocking anything else', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   world.manager.assign([assigned('old')]);
@@ -198,7 +198,7 @@ test('containers of unknown tasks are removed only after a full set of assignmen
   t.is(world.manager.statuses.get('t2')?.state, RUNNING);
 });
 
-test('after a reboot of the host its RUNNING tasks fail', async (t) => {
+test('RUNNING tasks fail after a host reboot', async (t) => {
   const world = await worldWith('t1', 't2');
   await world.clock.advance(1_000);
   world.agent.abandon();
@@ -214,7 +214,7 @@ test('after a reboot of the host its RUNNING tasks fail', async (t) => {
   t.deepEqual(world.networks.peek(), []);
 });
 
-test('a READY task is prepared again after a reboot of the host', async (t) => {
+test('a READY task is prepared again after a host reboot', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   world.manager.assign([assigned('t1', { desiredState: READY })]);
@@ -265,7 +265,7 @@ test('an image that cannot be found rejects the task', async (t) => {
   t.deepEqual(world.runtime.peek(), []);
 });
 
-test('a pull is retried while the registry does not answer', async (t) => {
+test('a pull is retried while the registry is unresponsive', async (t) => {
   const world = new AgentWorld();
   let failures = 2;
   world.runtime.images.pullError = () =>
@@ -366,7 +366,7 @@ test('a task waits for a port that a stopping task still holds', async (t) => {
   t.is(errorOf('t3'), 'port 8080 is already in use');
 });
 
-test('a runtime that does not answer delays tasks but does not fail them', async (t) => {
+test('an unresponsive runtime delays tasks but does not fail them', async (t) => {
   const world = await worldWith('t1');
   world.runtime.isDown = true;
   world.manager.assign([assigned('t2')]);
@@ -431,7 +431,7 @@ test('short-lived states before RUNNING are not reported', async (t) => {
   t.true(world.manager.batches.length <= 10);
 });
 
-test('a container that ends before its start returns is reported as ended', async (t) => {
+test('a container that exits before its start returns is reported as exited', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   world.manager.assign([assigned('t1', {}, ['SIM_EXIT_AFTER_MS=0'])]);

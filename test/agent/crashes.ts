@@ -71,7 +71,7 @@ class Story {
         world.storage.isFull = random.below(3) === 0;
         return;
       default:
-        // Some events only: the next action falls into the middle of steps.
+        // Only a few events, so that the next action lands in the middle of steps.
         for (let left = random.below(40); left > 0; left--) await world.clock.step();
     }
   }

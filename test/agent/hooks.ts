@@ -1,4 +1,4 @@
-/** Commands around the start and stop of containers, by an agent on a simulated host. */
+/** Lifecycle hooks (`post_start` and `pre_stop`), run by an agent on a simulated host. */
 import test from 'ava';
 import {
   ContainerSpec,
@@ -31,7 +31,7 @@ async function worldWith(...specs: readonly Partial<ContainerSpec>[]) {
   return { world, ran, status: (): TaskStatus | undefined => manager.statuses.get('t1') };
 }
 
-test('commands run in order after the start and before the stop, once', async (t) => {
+test('hooks run once, in order, after the start and before the stop', async (t) => {
   const { world, ran } = await worldWith({
     postStart: [hook('one'), hook('two', 'x')],
     preStop: [hook('three')],
@@ -59,7 +59,7 @@ async function checkedWorld(spec: Partial<ContainerSpec>) {
   return { ...made, state };
 }
 
-test('commands run once, also if the agent is killed during or after them', async (t) => {
+test('hooks run once, even if the agent is killed during or after them', async (t) => {
   const { world, ran, state } = await checkedWorld({
     postStart: [hook('one'), hook('slow'), hook('three')],
     preStop: [hook('slow', 'stop')],
@@ -81,7 +81,7 @@ test('commands run once, also if the agent is killed during or after them', asyn
   );
 });
 
-test('a container that is created again gets its commands again', async (t) => {
+test('a re-created container runs its hooks again', async (t) => {
   const { world, ran, state } = await checkedWorld({ postStart: [hook('one')] });
   await world.until('the command', () => ran.length === 1);
   world.runtime.losesExitEvents = true;
@@ -93,7 +93,7 @@ test('a container that is created again gets its commands again', async (t) => {
   t.is(ran.length, 2);
 });
 
-test('a task fails with a command after its start, and says why', async (t) => {
+test('a task fails if a post_start hook fails, and reports why', async (t) => {
   const { world, ran, status } = await worldWith({
     postStart: [hook('bad', 'x'), hook('two')],
     preStop: [hook('three')],
@@ -103,7 +103,7 @@ test('a task fails with a command after its start, and says why', async (t) => {
   t.deepEqual(ran, ['bad x (running)']);
 });
 
-test('a task stops although a command before it fails, and at the end of its grace period', async (t) => {
+test('a task stops even if a pre_stop hook fails, and when its grace period expires', async (t) => {
   for (const [command, error, mostMs] of [
     ['bad', "pre_stop 'bad': exit code 3: no database", 1_000],
     ['hang', "pre_stop 'hang': not done after 5 s", 6_000],
@@ -119,7 +119,7 @@ test('a task stops although a command before it fails, and at the end of its gra
   }
 });
 
-test('a stop does not wait for commands after the start', async (t) => {
+test('a stop does not wait for post_start hooks', async (t) => {
   const { world, ran, status } = await worldWith({ postStart: [hook('hang')] });
   await world.until('the command', () => ran.length === 1);
   world.manager.desire('t1', SHUTDOWN);
@@ -127,7 +127,7 @@ test('a stop does not wait for commands after the start', async (t) => {
   t.is(status()?.error, '');
 });
 
-test('commands before the stop leave every container time to end by itself', async (t) => {
+test('pre_stop hooks leave every container time to exit gracefully', async (t) => {
   const { world, ran, status } = await worldWith(
     { name: 'a', env: ['SIM_STOP_AFTER_MS=1000'], preStop: [hook('hang')] },
     { name: 'b', env: ['SIM_STOP_AFTER_MS=4000'], stopGracePeriodMs: 5_000 },
@@ -143,7 +143,7 @@ test('commands before the stop leave every container time to end by itself', asy
   ]);
 });
 
-test('they also run if the node no longer allows what the container has', async (t) => {
+test("hooks run even if the node no longer allows the container's privileges", async (t) => {
   const { world, ran } = await worldWith({ isPrivileged: true, preStop: [hook('x')] });
   await world.reaches('t1', RUNNING);
   world.node = { ...world.node, allowsPrivileged: false };

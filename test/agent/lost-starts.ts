@@ -1,11 +1,11 @@
-/** Containers whose start was interrupted by a crash of the agent. */
+/** Containers whose start was interrupted by an agent crash. */
 import test from 'ava';
 import { TaskState } from '#proto';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 const { RUNNING, FAILED } = TaskState;
 
-test('a start that a crash of the agent interrupted is repeated', async (t) => {
+test('a start interrupted by an agent crash is retried', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   world.manager.assign([assigned('t1')]);

@@ -232,7 +232,7 @@ const errorActions: readonly (readonly [StepKind, ClusterError, number, ErrorAct
   ['detach', new ClusterError('INTERNAL', 'x'), 100, 'retry'],
 ];
 for (const [kind, error, tries, expected] of errorActions)
-  test(`errors: ${kind} with ${error.code}, try ${tries}: ${expected}`, (t) => {
+  test(`errors: ${kind} with ${error.code}, attempt ${tries}: ${expected}`, (t) => {
     const step = { kind } as Parameters<typeof actionOnError>[0];
     t.is(actionOnError(step, error, tries, false).kind, expected);
   });
@@ -242,7 +242,7 @@ test('errors: attaching is retried while another task frees the port', (t) => {
   t.is(actionOnError({ kind: 'attach' }, error, 1, true).kind, 'retry');
 });
 
-test('errors: an unexpected error rejects the task with its text', (t) => {
+test('errors: an unexpected error rejects the task with its message', (t) => {
   t.deepEqual(actionOnError({ kind: 'attach' }, new TypeError('oops'), 1, false), {
     kind: 'reject',
     error: 'oops',

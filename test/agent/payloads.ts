@@ -22,7 +22,7 @@ async function worldWith(task: Task, payloads: readonly Payload[] = []): Promise
   return world;
 }
 
-test('secrets and configs are read-only files of the container until it ends', async (t) => {
+test('secrets and configs are read-only files in the container until it exits', async (t) => {
   const world = await worldWith(withFiles('t1'));
   await world.reaches('t1', RUNNING);
   const plan = world.runtime.planOf('t1.main');

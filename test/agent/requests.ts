@@ -44,7 +44,7 @@ class FakeWorkStream implements WorkStream {
     this.#notify();
   }
 
-  /** The messages of the agent, as `log a`, `done` or `done CODE`. */
+  /** The agent's messages, as `log a`, `done` or `done CODE`. */
   get received(): readonly string[] {
     return this.sent.map(({ body }) => {
       switch (body?.kind) {
@@ -168,7 +168,7 @@ test('a request is cancelled by its id, and all of them by a new session', async
   await world.clock.until(() => second.isClosed, 10_000);
 });
 
-test('the usage of a task is that of its running containers together', async (t) => {
+test("a task's usage is the sum of its running containers' usage", async (t) => {
   const world = new WorkWorld();
   await world.running('t1');
   await world.running('t2');
@@ -198,7 +198,7 @@ test('the usage of a task is that of its running containers together', async (t)
   t.like((await read())[0], { memoryLimitBytes: 0 }, 'no limit');
 });
 
-test('a request of a newer manager is refused, not ignored', async (t) => {
+test('an unknown request from a newer manager is rejected, not ignored', async (t) => {
   const world = new WorkWorld();
   world.handler.begin(WorkRequest.create({ id: 'new' }));
   const [stream] = world.streams;
@@ -206,7 +206,7 @@ test('a request of a newer manager is refused, not ignored', async (t) => {
   t.deepEqual(stream?.received, ['id', 'done UNIMPLEMENTED']);
 });
 
-test('an archive is loaded if it is complete, and refused otherwise', async (t) => {
+test('an archive is loaded if it is complete, and rejected otherwise', async (t) => {
   const world = new WorkWorld();
   const complete = world.request({
     kind: 'loadImage',

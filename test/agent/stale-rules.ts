@@ -1,4 +1,4 @@
-/** A node that was offline: its network rules still route traffic to tasks that the managers gave up meanwhile. */
+/** A node that was offline: its network rules still route traffic to tasks that the managers have since given up on. */
 import test from 'ava';
 import { Endpoint, Network, NetworkAddress, NetworkChanges, TaskState } from '#proto';
 import { settleMaxMs } from '#agent/network/view/settling';
@@ -39,7 +39,7 @@ async function reconnect(world: AgentWorld): Promise<void> {
   await world.clock.advance(1_000);
 }
 
-test('a task that was given up is stopped once no rule routes traffic to it', async (t) => {
+test('a task that the managers gave up on is stopped once no rule routes traffic to it', async (t) => {
   const world = await offlineNode();
   world.manager.desire('a', SHUTDOWN);
   await reconnect(world);
@@ -48,7 +48,7 @@ test('a task that was given up is stopped once no rule routes traffic to it', as
   await world.reaches('a', SHUTDOWN, 100);
 });
 
-test('so is a task that the managers have removed', async (t) => {
+test('a task that the managers removed is stopped once no rule routes traffic to it', async (t) => {
   const world = await offlineNode();
   world.manager.assign([], ['a']);
   await reconnect(world);
@@ -57,7 +57,7 @@ test('so is a task that the managers have removed', async (t) => {
   await world.until('it is gone', () => phase(world) === undefined, 1_000);
 });
 
-test('also after a crash of the agent, since rules stay in the kernel', async (t) => {
+test('the stop also waits after an agent crash, since rules stay in the kernel', async (t) => {
   const world = await offlineNode();
   world.agent.abandon();
   world.runtime.agentKilled();
@@ -69,7 +69,7 @@ test('also after a crash of the agent, since rules stay in the kernel', async (t
   await world.reaches('a', SHUTDOWN, 100);
 });
 
-test('rules that cannot be updated delay the stop by some seconds at most', async (t) => {
+test('rules that cannot be updated delay the stop by a few seconds at most', async (t) => {
   const world = await offlineNode();
   world.manager.desire('a', SHUTDOWN);
   await reconnect(world);
@@ -78,7 +78,7 @@ test('rules that cannot be updated delay the stop by some seconds at most', asyn
   await world.reaches('a', SHUTDOWN, 1_000);
 });
 
-test('an update of an earlier session does not count', async (t) => {
+test('an update from an earlier session does not count', async (t) => {
   const world = await offlineNode();
   world.manager.desire('a', SHUTDOWN);
   await reconnect(world);

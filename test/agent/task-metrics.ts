@@ -7,7 +7,7 @@ import { observeTasks } from '../../agent/task/task-metrics.ts';
 import { aTask } from '../_support/objects.ts';
 import { VirtualClock } from '../_support/virtual-clock.ts';
 
-test('each task that has not ended is a metric, and only as long as it exists', async (t) => {
+test('each unfinished task has a metric, and only as long as it exists', async (t) => {
   const metrics = prometheusMetrics();
   const view = (id: string, state: TaskState): TaskView =>
     ({

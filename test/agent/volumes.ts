@@ -13,7 +13,7 @@ import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 const { REJECTED, RUNNING, SHUTDOWN } = TaskState;
 
-test('a task whose volume must exist already is rejected if it does not', async (t) => {
+test('a task whose volume must already exist is rejected if it does not', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   const mount = Mount.create({
@@ -51,7 +51,7 @@ test('named and anonymous volumes are filled from the image, unless volume-nocop
   );
 });
 
-test('storage that the host has mounted is unmounted after its last task, also if that never started', async (t) => {
+test('storage that the host has mounted is unmounted after its last task, even if that task never started', async (t) => {
   const world = new AgentWorld();
   await world.begin();
   const { manager, clock } = world;

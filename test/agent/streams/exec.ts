@@ -40,7 +40,7 @@ test('output, errors and the exit code reach the client', async (t) => {
   await poll('its end', () => program.calls.includes('close'));
 });
 
-test('signals and sizes pass a process that does not read its input', async (t) => {
+test('signals and resizes reach a process that does not read its input', async (t) => {
   const program = new FakeProgram();
   program.onWrite = () => new Promise(() => undefined);
   const { connection, start } = execWorld(t, program);
@@ -90,7 +90,7 @@ test('a client that does not read one stream gets the other, and the process wai
   t.is(bytes, 24 << 20);
 });
 
-test('input arrives unchanged and in order, then its end', async (t) => {
+test('input arrives unchanged and in order, followed by EOF', async (t) => {
   const program = new FakeProgram();
   const got = createHash('sha256');
   program.onWrite = async (bytes) => void got.update(bytes);
@@ -126,10 +126,10 @@ async function lost(t: ExecutionContext, cut: (sockets: readonly { destroy(): vo
 test('when the node is lost, the client gets an error', (t) =>
   lost(t, ([node]) => node?.destroy()));
 
-test('when the manager is lost, the process is ended', (t) =>
+test('when the manager is lost, the process is stopped', (t) =>
   lost(t, ([, manager]) => manager?.destroy()));
 
-test('errors of a start keep their code', async (t) => {
+test('start errors keep their code', async (t) => {
   const program = new FakeProgram();
   program.output = nothing();
   const { connection, start } = execWorld(t, program);
