@@ -7,7 +7,7 @@ import { addressAbsent, portTaken } from './published-ports.ts';
 import type { PublishedPorts } from './published-ports.ts';
 import type { AddressPool } from './subnet.ts';
 
-/** What the attachments of a host take from: its ports, and the addresses of its bridge. */
+/** The host resources that attachments are allocated from: ports and bridge addresses. */
 export interface HostSupplies {
   readonly ports: PublishedPorts;
   readonly pool: AddressPool;

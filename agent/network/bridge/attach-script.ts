@@ -4,11 +4,11 @@
  */
 import { familyMark, forwardingLine } from '../overlay/task-links.ts';
 import { attachLines, failedLines, insideLines, namespaceName } from './ip-commands.ts';
-import type { TaskPlace } from './ip-commands.ts';
+import type { AttachedTask } from './ip-commands.ts';
 import type { Subnet } from './subnet.ts';
 
 const mark = '::done';
-/** End of here-documents; never equal to a line for `ip`. */
+/** Here-document delimiter; never equal to an `ip` input line. */
 const end = 'END';
 
 function section(argv: string, lines: readonly string[], name: string): string {
@@ -16,11 +16,11 @@ function section(argv: string, lines: readonly string[], name: string): string {
 }
 
 /**
- * Standard input for `sh -s`. Contains no user input: all names and addresses are generated. `-force`: go on after failed
+ * Standard input for `sh -s`. Contains no user input: all names and addresses are generated. `-force`: continue after failed
  * lines inside a namespace, for a repair where some objects exist already.
  */
 export function attachScript(
-  tasks: readonly TaskPlace[],
+  tasks: readonly AttachedTask[],
   bridge: string,
   subnet: Subnet,
   ending: '-batch -' | '-force -batch -' = '-batch -',
@@ -50,10 +50,10 @@ export function attachScript(
   return `${parts.join('\n')}\n`;
 }
 
-/** Parses the output of the script: error messages by index of the task. */
+/** Parses the script's output into error messages by task index. */
 export function attachFailures(
   stdout: string,
-  tasks: readonly TaskPlace[],
+  tasks: readonly AttachedTask[],
 ): ReadonlyMap<number, string> {
   const failures = new Map<number, string>();
   const done = new Set<number>();
@@ -83,8 +83,8 @@ export function attachFailures(
   return failures;
 }
 
-/** Index of the task for each line of the host sections. */
-const ownersOf: Readonly<Record<string, (tasks: readonly TaskPlace[]) => readonly number[]>> = {
+/** The task index for each line of the host sections. */
+const ownersOf: Readonly<Record<string, (tasks: readonly AttachedTask[]) => readonly number[]>> = {
   host: (tasks) => tasks.flatMap((task, i) => attachLines(task, '').map(() => i)),
   ports: (tasks) => tasks.flatMap(({ links }, i) => links.map(() => i)),
 };

@@ -41,7 +41,7 @@ export class BridgeNetworks implements TaskNetworks {
   readonly #options: BridgeNetworksOptions;
   readonly #bridge: string;
   readonly #attachments = new Map<string, NetworkAttachment>();
-  /** Being removed; after a failure they are removed with the next change. */
+  /** Attachments being removed. A failed removal is retried with the next change. */
   readonly #leaving = new Map<string, NetworkAttachment>();
   readonly #ports = new PublishedPorts(
     (port) => this.#options.hostPorts?.isIngressPort(port) === true,
@@ -51,7 +51,7 @@ export class BridgeNetworks implements TaskNetworks {
   readonly #shell = new Shell();
   readonly #host: HostSetup;
   #network: { readonly subnet: Subnet; readonly pool: AddressPool } | undefined;
-  /** Every packet of the host passes the rules, so they exist only while there are tasks on the bridge. */
+  /** Every packet on the host traverses the rules, so they exist only while there are tasks on the bridge. */
   #hasRules = false;
 
   constructor(options: BridgeNetworksOptions) {
@@ -259,7 +259,7 @@ export class BridgeNetworks implements TaskNetworks {
       for (const failure of failures.values()) throw failure;
       await this.#save(subnet);
     } catch (error) {
-      // The next try has to find a difference.
+      // Roll back, so that the next attempt still sees a change to apply.
       keep(before);
       throw error;
     }
@@ -271,7 +271,7 @@ export class BridgeNetworks implements TaskNetworks {
     if (task === undefined || this.#network === undefined) return;
     const stdin = attachScript([task], this.#bridge, this.#network.subnet, '-force -batch -');
     await this.#shell.run(['sh', '-s'], { stdin });
-    this.#options.log.warn('task had lost a link, recreated it', { taskId });
+    this.#options.log.warn('recreated a missing task link', { taskId });
     this.#options.overlay?.attached(taskId, task.links);
   }
 
@@ -373,7 +373,7 @@ export class BridgeNetworks implements TaskNetworks {
   async #nft(change: string): Promise<void> {
     const { exitCode, stderr } = await this.#shell.run(['nft', '-f', '-'], { stdin: change });
     if (exitCode === 0 || this.#network === undefined) return;
-    this.#options.log.warn('default bridge rules had been modified, recreating them', {
+    this.#options.log.warn('default bridge rules were modified, recreating them', {
       table: tableName,
       err: stderr.trim(),
     });

@@ -12,7 +12,7 @@ export interface BridgeNetworksOptions {
   /** Publishes ports with mode=host for tasks on cluster networks. */
   readonly hostPorts?: HostPorts;
   /** Why this host cannot set up cluster networks or the default one; empty = it can. */
-  readonly networkProblem?: (isOfCluster: boolean) => string;
+  readonly networkProblem?: (isClusterNetwork: boolean) => string;
   /** Required for tasks on cluster networks. */
   readonly overlay?: Overlay;
   /** File with the attachments; must be on a file system that is empty after a reboot. */

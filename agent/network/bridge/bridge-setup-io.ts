@@ -60,7 +60,7 @@ async function bridgeAddresses(bridge: string, signal: AbortSignal): Promise<rea
 
 /**
  * The subnet that the bridge already has, else the first candidate without an overlapping route on this host.
- * FAILED_PRECONDITION with the route when there is none.
+ * FAILED_PRECONDITION, naming the conflicting route, when every candidate overlaps.
  */
 export async function chooseSubnet(
   candidates: readonly string[],
@@ -82,7 +82,7 @@ export async function chooseSubnet(
   throw new ClusterError('FAILED_PRECONDITION', problem);
 }
 
-async function writeSwitch(name: string, value: string): Promise<void> {
+async function writeSysctl(name: string, value: string): Promise<void> {
   const path = `/proc/sys/net/ipv4/${name}`;
   try {
     await writeFile(path, value);
@@ -110,7 +110,7 @@ export async function setUpBridge(
     '',
   ];
   await mustRun(['ip', '-batch', '-'], signal, lines.join('\n'));
-  await writeSwitch('ip_forward', '1');
+  await writeSysctl('ip_forward', '1');
   // Published ports also work on 127.0.0.1; the rules prevent tasks from using that.
-  await writeSwitch(`conf/${bridge}/route_localnet`, '1');
+  await writeSysctl(`conf/${bridge}/route_localnet`, '1');
 }

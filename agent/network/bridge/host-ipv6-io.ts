@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 
 /** For existing and for new devices. */
-const switches = ['all', 'default'].map((name) => `/proc/sys/net/ipv6/conf/${name}/disable_ipv6`);
+const sysctls = ['all', 'default'].map((name) => `/proc/sys/net/ipv6/conf/${name}/disable_ipv6`);
 
 /** Whether the kernel has IPv6 and it is not disabled. */
 export function hostHasIpv6(): boolean {
   try {
-    return switches.every((path) => readFileSync(path, 'utf8').trim() === '0');
+    return sysctls.every((path) => readFileSync(path, 'utf8').trim() === '0');
   } catch {
     return false;
   }

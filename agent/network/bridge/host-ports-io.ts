@@ -7,7 +7,7 @@ import type { PortConfig } from '#proto';
 /** `absent`: this host does not have the address. */
 export type PortUse = 'free' | 'taken' | 'absent';
 
-/** Resolves to the error code of the system; undefined = none. */
+/** Resolves to the system error code; undefined = success. */
 type Probe = (port: number, host: string) => Promise<string | undefined>;
 
 const listens: Probe = (port, host) =>
@@ -41,6 +41,6 @@ export async function portUse(port: PortConfig): Promise<PortUse> {
   const code = await probe(port.publishedPort, host);
   if (code === undefined) return 'free';
   if (!withoutAddress.has(code)) return 'taken';
-  // On a host without IPv6, all of its IPv6 addresses are none.
+  // On a host without IPv6, the wildcard `::` covers no address, so nothing can conflict.
   return host === '::' ? 'free' : 'absent';
 }

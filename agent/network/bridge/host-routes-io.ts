@@ -4,7 +4,7 @@ import { runCommand } from '../../host/command-io.ts';
 import { routesOf, withoutCounters } from './host-routes.ts';
 
 const deadlineMs = 5_000;
-/** Larger listings of the kernel are not compared. */
+/** Kernel route listings larger than this are not compared. */
 const listingBytesMax = 1 << 20;
 
 let last = { listing: '', routes: [] as readonly string[] };

@@ -34,7 +34,7 @@ export function routesOf(...printed: readonly string[]): readonly string[] {
   return [...found].toSorted().slice(0, routesMax);
 }
 
-/** Removes the counters of references and uses from the lines of /proc/net/ipv6_route. */
+/** Removes the reference and use counters from the lines of /proc/net/ipv6_route. */
 export const withoutCounters = (listing: string): string =>
   listing.replaceAll(/(?: [0-9a-f]{8}){2}(?= [0-9a-f]{8} +\S+$)/gm, '');
 

@@ -9,7 +9,7 @@ export interface HostSetupOptions {
   readonly log: Logger;
 }
 
-const againMs: Ms = 5_000;
+const retryMs: Ms = 5_000;
 
 /** Runs a setup step once; if a program is missing, retries until it is installed. */
 export class HostSetup {
@@ -41,14 +41,14 @@ export class HostSetup {
       this.#options.log.warn('setting up the default bridge network failed, will retry', {
         err: messageOf(error),
       });
-      this.#again(signal);
+      this.#retry(signal);
       return false;
     }
   }
 
-  #again(signal: AbortSignal): void {
-    this.#options.clock.after(againMs, () => {
-      if (!signal.aborted) this.done(signal).catch(() => this.#again(signal));
+  #retry(signal: AbortSignal): void {
+    this.#options.clock.after(retryMs, () => {
+      if (!signal.aborted) this.done(signal).catch(() => this.#retry(signal));
     });
   }
 }

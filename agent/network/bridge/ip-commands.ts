@@ -6,19 +6,19 @@ import { insideLinkLines, pairLines } from '../overlay/task-links.ts';
 import { gatewayOf, macOf } from './subnet.ts';
 import type { Subnet } from './subnet.ts';
 
-export type TaskPlace = Pick<NetworkAttachment, 'taskId' | 'address' | 'links'>;
+export type AttachedTask = Pick<NetworkAttachment, 'taskId' | 'address' | 'links'>;
 
 /** Name of the task's namespace; 12 characters of a random id are unique on a host. */
 export const namespaceName = (taskId: string): string => `${namespacePrefix}${shortId(taskId)}`;
 
-/** Name of the host's end of the veth pair, at most 15 characters. */
+/** Name of the host end of the veth pair, at most 15 characters. */
 export const linkName = (taskId: string): string => `ts${shortId(taskId)}`;
 
 /**
  * On the host: the namespace, and a veth pair per network, created with the other end inside the namespace. `bridge`: for
  * tasks without networks.
  */
-export function attachLines(task: TaskPlace, bridge: string): readonly string[] {
+export function attachLines(task: AttachedTask, bridge: string): readonly string[] {
   const namespace = namespaceName(task.taskId);
   const link = linkName(task.taskId);
   if (task.links.length > 0)
@@ -35,7 +35,7 @@ export function attachLines(task: TaskPlace, bridge: string): readonly string[] 
 }
 
 /** Inside the namespace. */
-export function insideLines(task: TaskPlace, subnet: Subnet): readonly string[] {
+export function insideLines(task: AttachedTask, subnet: Subnet): readonly string[] {
   if (task.links.length > 0) return ['link set dev lo up', ...insideLinkLines(task.links)];
   if (task.address === '') return ['link set dev lo up'];
   return [
@@ -52,7 +52,7 @@ export function detachLines(taskId: string): readonly string[] {
 }
 
 /** For a namespace that is still in use by a process: frees the names of the links before they are recreated. */
-export function clearLines({ taskId, links }: TaskPlace): readonly string[] {
+export function clearLines({ taskId, links }: AttachedTask): readonly string[] {
   const names = links.length > 0 ? links.map(({ link }) => link) : [linkName(taskId)];
   return [
     `netns delete ${namespaceName(taskId)}`,

@@ -23,8 +23,8 @@ export async function socketsOf(pid: number): Promise<ListeningSockets> {
   return listeningSockets(read);
 }
 
-/** The first `tableMax` bytes. `mayLack`: treat a missing file as empty (no IPv6). */
-async function start(path: string, mayLack: boolean): Promise<string> {
+/** The first `tableMax` bytes. `isOptional`: treat a missing file as empty (no IPv6). */
+async function start(path: string, isOptional: boolean): Promise<string> {
   try {
     await using file = await open(path);
     const parts: Buffer[] = [];
@@ -36,7 +36,7 @@ async function start(path: string, mayLack: boolean): Promise<string> {
     }
     return Buffer.concat(parts).toString('latin1');
   } catch (error) {
-    if (mayLack && (error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    if (isOptional && (error as NodeJS.ErrnoException).code === 'ENOENT') return '';
     throw error;
   }
 }

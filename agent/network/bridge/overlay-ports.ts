@@ -21,7 +21,7 @@ const publishDeadlineMs: Ms = 10_000;
 /** Whether the task is on the default bridge, whose table has its ports. */
 export const isOnBridge = ({ links }: NetworkAttachment): boolean => links.length === 0;
 
-/** Publishes open ports. Uses the addresses on the default route, because replies have those. Returns failures by task. */
+/** Publishes open ports. Uses the default route's addresses, which replies come from. Returns failures by task. */
 export async function publishPorts(
   hostPorts: HostPorts | undefined,
   clock: Clock,
@@ -52,7 +52,7 @@ export function unpublishPorts(
     if (links.length > 0 && ports.length > 0) void hostPorts?.setHostPorts(taskId, [], []);
 }
 
-/** The attachments whose ports are opened or closed. Of several changes of a task the last one counts. */
+/** The attachments whose ports are opened or closed. If a task has several changes, the last one wins. */
 export function switchedPorts(
   attachments: Iterable<NetworkAttachment>,
   changes: readonly { readonly taskId: string; readonly areOpen: boolean }[],

@@ -37,7 +37,7 @@ export function isEveryAddress(hostIp: string): boolean {
 
 type Attached = Pick<NetworkAttachment, 'address' | 'ports' | 'arePortsOpen'>;
 
-/** Without ports on IPv6 addresses: the default bridge has IPv4 only. */
+/** Skips ports on IPv6 addresses: the default bridge has IPv4 only. */
 function elements(attachments: readonly Attached[]) {
   return attachments
     .filter(({ arePortsOpen }) => arePortsOpen)

@@ -38,10 +38,10 @@ const stateSchema = v.object({
       taskId: v.string(),
       namespacePath: v.string(),
       address: v.string(),
-      // Missing in files of versions without networks.
+      // Missing in files written by versions without cluster networks.
       links: v.optional(v.array(linkSchema), []),
       ports: v.array(portSchema),
-      // Missing in files of versions that opened them at once.
+      // Missing in files written by versions that opened ports immediately.
       arePortsOpen: v.optional(v.boolean(), true),
     }),
   ),

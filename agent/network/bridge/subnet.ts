@@ -58,7 +58,7 @@ export function macOf(address: string): string {
   return ['02', '42', ...hex].join(':');
 }
 
-/** Allocates addresses in turn, so that a released one is not reused right away. */
+/** Allocates addresses round-robin, so that a released one is not reused right away. */
 export class AddressPool {
   readonly #subnet: Subnet;
   readonly #used = new Set<number>();

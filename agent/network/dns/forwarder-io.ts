@@ -1,4 +1,4 @@
-/** Forwards questions to other name servers. Every attempt uses a new socket, with a random port, against spoofing. */
+/** Forwards queries to upstream name servers. Each attempt uses a new socket with a random port, to prevent spoofing. */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
@@ -18,7 +18,7 @@ export interface ForwarderOptions {
 const tryDefaultMs: Ms = 2_000;
 /** Rounds over all servers. */
 const rounds = 2;
-/** Concurrent questions in total, and per client, so that one client cannot use them all. */
+/** Concurrent queries in total, and per client, so that one client cannot use them all. */
 export const inFlightMax = 1_000;
 export const inFlightPerClientMax = 100;
 
@@ -47,7 +47,7 @@ export class Forwarder {
 
   /**
    * The first usable answer to `message`, with its id; a refusal only if no server gives anything better. LIMIT_EXCEEDED when
-   * too many questions are in progress; UNAVAILABLE when there are no servers or none answers.
+   * too many queries are in progress; UNAVAILABLE when there are no servers or none answers.
    */
   async ask(
     message: Uint8Array,
@@ -94,7 +94,7 @@ export class Forwarder {
     throw new ClusterError('UNAVAILABLE', text, { cause });
   }
 
-  /** Replaces the id by a random one: the client's own may be known to other tasks. */
+  /** Replaces the id with a random one: the client's own may be known to other tasks. */
   async #tryOne(message: Uint8Array, server: string, isUdp: boolean): Promise<Uint8Array> {
     const question = Buffer.from(message);
     question.writeUInt16BE(randomInt(0x10000), 0);

@@ -19,7 +19,7 @@ const connectionsMax = 200;
 export const connectionsPerClientMax = 20;
 /** Idle connections are closed after this time. */
 const idleMs: Ms = 10_000;
-/** Unanswered questions per connection; reading pauses when there are more. */
+/** Unanswered queries per connection; reading pauses when there are more. */
 const pendingMax = 100;
 
 /** Listens on both UDP and TCP, or fails. */
@@ -63,7 +63,7 @@ export class Listener {
     for (const socket of [udp, tcp]) socket.removeAllListeners('error').on('error', onError);
     tcp.maxConnections = connectionsMax;
     udp.on('message', (bytes, { address: source, port: sourcePort }) => {
-      // Sending to port 0 throws, and so does sending from a closed socket: a question may outlive its network.
+      // Sending to port 0 throws, and so does sending from a closed socket: a query may outlive its network.
       if (sourcePort === 0) return;
       onMessage(bytes, source, true, (message) => {
         if (!listener.#isClosed) udp.send(message, sourcePort, source, ignore);

@@ -13,13 +13,13 @@ export interface ListenerSetOptions {
   readonly onFailure: () => void;
 }
 
-/** Pauses between attempts: the address exists only once its network's bridge is up. */
+/** Backoff between attempts: the address exists only once its network's bridge is up. */
 const retryMs = { baseMs: 20, maxMs: 1_000, jitter: 0.2 } as const;
 /** Attempts before a missing address is logged. */
 const quietAttemptsMax = 10;
 
 /** State of one address: opening, open, or waiting for the next attempt. */
-interface Place {
+interface AddressState {
   listener: Listener | undefined;
   timer: Timer | undefined;
   isDropped: boolean;
@@ -31,7 +31,7 @@ interface Place {
  */
 export class ListenerSet {
   readonly #options: ListenerSetOptions;
-  readonly #places = new Map<string, Place>();
+  readonly #states = new Map<string, AddressState>();
 
   constructor(options: ListenerSetOptions) {
     this.#options = options;
@@ -40,46 +40,46 @@ export class ListenerSet {
   /** Addresses it is listening on. */
   get open(): readonly { readonly address: string; readonly port: number }[] {
     const open: { readonly address: string; readonly port: number }[] = [];
-    for (const [address, { listener }] of this.#places)
+    for (const [address, { listener }] of this.#states)
       if (listener !== undefined) open.push({ address, port: listener.port });
     return open;
   }
 
   /** Replaces the set of addresses. */
   want(addresses: ReadonlySet<string>): void {
-    for (const [address, place] of this.#places) {
+    for (const [address, state] of this.#states) {
       if (addresses.has(address)) continue;
-      place.isDropped = true;
-      place.timer?.cancel();
-      place.listener?.close();
-      this.#places.delete(address);
+      state.isDropped = true;
+      state.timer?.cancel();
+      state.listener?.close();
+      this.#states.delete(address);
     }
     for (const address of addresses) {
-      if (this.#places.has(address)) continue;
-      const place: Place = { listener: undefined, timer: undefined, isDropped: false };
-      this.#places.set(address, place);
-      void this.#open(address, place, 1);
+      if (this.#states.has(address)) continue;
+      const state: AddressState = { listener: undefined, timer: undefined, isDropped: false };
+      this.#states.set(address, state);
+      void this.#open(address, state, 1);
     }
   }
 
-  async #open(address: string, place: Place, attempt: number): Promise<void> {
+  async #open(address: string, state: AddressState, attempt: number): Promise<void> {
     const { port, onMessage } = this.#options;
     try {
       const listener = await Listener.open(address, port, onMessage, (error) => {
-        if (place.listener !== listener) return;
+        if (state.listener !== listener) return;
         listener.close();
-        place.listener = undefined;
-        this.#again(address, place, error, 1);
+        state.listener = undefined;
+        this.#retry(address, state, error, 1);
       });
-      if (place.isDropped) listener.close();
-      else place.listener = listener;
+      if (state.isDropped) listener.close();
+      else state.listener = listener;
     } catch (error) {
-      this.#again(address, place, error, attempt);
+      this.#retry(address, state, error, attempt);
     }
   }
 
-  #again(address: string, place: Place, error: unknown, attempt: number): void {
-    if (place.isDropped) return;
+  #retry(address: string, state: AddressState, error: unknown, attempt: number): void {
+    if (state.isDropped) return;
     const { clock, random, log, onFailure } = this.#options;
     const isAbsent = hasErrno(error, 'EADDRNOTAVAIL');
     if (attempt === (isAbsent ? quietAttemptsMax : 1)) {
@@ -90,7 +90,7 @@ export class ListenerSet {
       log.warn('name server cannot listen on an address yet', { address, reason });
     }
     const delayMs: Ms = backoffMs(retryMs, Math.min(attempt, 20), random);
-    place.timer = clock.after(delayMs, () => void this.#open(address, place, attempt + 1));
+    state.timer = clock.after(delayMs, () => void this.#open(address, state, attempt + 1));
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * The part of the DNS wire format that a server needs which answers from a table and forwards the
+ * The subset of the DNS wire format needed by a server that answers from a table and forwards the
  * rest: it reads questions and writes answers (RFC 1035, 2308, 6891). Pure; never throws. The package `dns-packet` throws on
  * malformed packets and does not compress names, so that fewer addresses fit into an answer.
  */
@@ -29,18 +29,18 @@ export const tcpSizeMax = 65_535;
 
 export interface Query {
   readonly id: number;
-  /** As "web" or "tasks.web": lower-case, without the trailing dot; '' = the root. */
+  /** E.g. "web" or "tasks.web": lower-case, without the trailing dot; '' = the root. */
   readonly name: string;
   readonly type: number;
   /** Maximum size of a UDP answer for this client, bytes: 512..1232. */
   readonly udpSize: number;
   readonly hasEdns: boolean;
   readonly isRecursionDesired: boolean;
-  /** The original question including upper and lower case; it is repeated in the answer. */
+  /** The original question with its case preserved; it is echoed in the answer. */
   readonly question: Uint8Array;
 }
 
-/** A valid question, an invalid one to be answered with an error, or a message to be ignored. */
+/** A valid query, an invalid one to be answered with an error, or a message to be ignored. */
 export type Received =
   | { readonly kind: 'query'; readonly query: Query }
   | { readonly kind: 'refuse'; readonly query: Query; readonly code: ResponseCode }
@@ -163,7 +163,7 @@ export interface AddressRecord {
 }
 export interface PointerRecord {
   readonly type: typeof RecordType.PTR;
-  /** As "1.web"; labels of 1..63 bytes. */
+  /** E.g. "1.web"; labels of 1..63 bytes. */
   readonly target: string;
 }
 export type AnswerRecord = AddressRecord | PointerRecord;

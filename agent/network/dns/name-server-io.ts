@@ -31,12 +31,12 @@ export interface NameServerOptions {
 /** The host's name servers are re-read after this time. */
 const resolversMaxAgeMs: Ms = 5_000;
 
-/** Delay before answering from saved state: with managers available, newer state arrives earlier. */
+/** Delay before answering from saved state: if a manager is reachable, newer state arrives first. */
 const savedStateDelayMs: Ms = 3_000;
 
 /**
- * The DNS server of a node for its tasks. Listens on the gateway addresses of this node's networks, resolves service names
- * on the networks of the asking task, and forwards everything else to the task's or the host's name servers.
+ * A node's DNS server for its tasks. Listens on the gateway addresses of this node's networks, resolves service names
+ * on the querying task's networks, and forwards everything else to the task's or the host's name servers.
  */
 export class NameServer implements NetworkConsumer {
   readonly name = 'names';
@@ -70,7 +70,7 @@ export class NameServer implements NetworkConsumer {
     );
     this.#failures = metrics.counter(
       'tessera_dns_failures_total',
-      'DNS questions that could not be forwarded, and addresses that could not be listened on.',
+      'DNS queries that could not be forwarded, and addresses that could not be listened on.',
       ['reason'],
     );
     this.#listeners = new ListenerSet({
@@ -86,7 +86,7 @@ export class NameServer implements NetworkConsumer {
     );
     metrics.observedGauge(
       'tessera_dns_forwards_under_way',
-      'DNS questions being forwarded to other name servers.',
+      'DNS queries being forwarded to other name servers.',
       () => this.#forwarder.inFlight,
     );
   }

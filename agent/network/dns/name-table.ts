@@ -45,7 +45,7 @@ class Zone {
   }
 }
 
-/** The sender of a question: a task or the host itself, and the networks whose names it can resolve. */
+/** The sender of a query: a task or the host itself, and the networks whose names it can resolve. */
 export interface DnsClient {
   readonly taskId: string;
   /** All of its networks are internal: it cannot resolve external names. */
@@ -65,7 +65,7 @@ function addressed(address: string, addressV6: string): Addressed {
 const namesOf = ({ name, aliases }: NetworkService): ReadonlySet<string> =>
   new Set([name, ...aliases].map((each) => each.toLowerCase()).filter((each) => each !== ''));
 
-/** "tasks.web" or "3.web", also of an alias with dots; a plain "web" does not match. */
+/** "tasks.web" or "3.web", where the name may be an alias with dots; a plain "web" does not match. */
 const qualified = /^(tasks|[1-9]\d{0,9})\.(.+)$/;
 
 /** The part of a service that a name refers to: the service, all of its tasks, or one slot. */
@@ -77,7 +77,7 @@ export class NameTable {
   /** This node's tasks by address, and the networks of each task. */
   readonly #taskAt = new Map<string, string>();
   readonly #networksOf = new Map<string, Set<string>>();
-  /** Networks by the node's own and gateway addresses: questions from there come from the host itself. */
+  /** Networks by the node's own and gateway addresses: queries from these come from the host itself. */
   readonly #hostAt = new Map<string, string>();
   /** Rotates the order of addresses in answers. */
   #turn = 0;
@@ -277,8 +277,8 @@ function forwardLookup(zone: Zone, name: string, asking: string): Found {
 }
 
 /**
- * The address of the asking task, if the name means only this task. Servers listen on their own name, and check their health
- * by it, before they serve.
+ * The querying task's own address, if the name refers to that task alone. Servers bind to their own name, and use it
+ * in health checks, before they are serving.
  */
 function ownRecords(
   zone: Zone,
@@ -301,8 +301,8 @@ const recordsAt = ({ v4, v6 }: Addressed): readonly AnswerRecord[] =>
   [v4, v6].filter((record) => record !== undefined);
 
 /**
- * Of tasks, those that serve; if there is none, all that have started: members of a cluster may have to find each other to become
- * healthy.
+ * Task records cover the serving tasks or, if there are none, all started tasks: members of a clustered application
+ * may need to find each other to become healthy.
  */
 function recordsOf(zone: Zone, serviceIds: Iterable<string>, part: Part): readonly AnswerRecord[] {
   const records: AnswerRecord[] = [];

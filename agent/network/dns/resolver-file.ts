@@ -1,7 +1,7 @@
 /** Contents of a task's /etc/resolv.conf and /etc/hosts. Pure. */
 import type { DnsConfig } from '#proto';
 
-/** Resolvers ignore more. */
+/** Resolvers ignore any further servers. */
 const serversMax = 3;
 
 /** Tasks cannot reach the host's loopback. */
@@ -26,7 +26,7 @@ export const hasReachableServer = (text: string): boolean =>
 
 /**
  * The text of /etc/resolv.conf. `gateways`: addresses of this node's name server; empty for tasks on the node's default
- * bridge, which use their own servers or those of the host (`hostText`). Options of the task override ours.
+ * bridge, which use their own servers or the host's (`hostText`). The task's options override ours.
  */
 export function resolverText(
   gateways: readonly string[],
@@ -51,7 +51,7 @@ export function resolverText(
   return lines.map((line) => `${line}\n`).join('');
 }
 
-/** The text of /etc/hosts. `addresses`: of the task; `lines`: extra hosts as "name:address". */
+/** The text of /etc/hosts. `addresses`: the task's; `lines`: extra hosts as "name:address". */
 export function hostsText(
   hostname: string,
   addresses: readonly string[],

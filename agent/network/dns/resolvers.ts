@@ -1,7 +1,7 @@
 /** The servers that a resolv.conf names. Pure. */
 import { canonical } from './address.ts';
 
-/** Name servers used; more are ignored, as by the C library. */
+/** Maximum number of name servers; like the C library, we ignore the rest. */
 export const resolversMax = 3;
 
 /** Addresses in order, without those in `except`: our own, which would cause a loop. */

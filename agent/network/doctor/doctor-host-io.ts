@@ -11,7 +11,7 @@ import type { Connect, DoctorHost, NameAnswer, Ping } from './doctor-host.ts';
 import { parseLinks, parseSockets } from './host-listing.ts';
 
 /** Concurrent pings and connections. */
-const widthMax = 128;
+const concurrencyMax = 128;
 const connectWaitMs: Ms = 3_000;
 const lookUpWaitMs: Ms = 2_000;
 /** A port that is normally closed: the expected reply is a reset. */
@@ -32,7 +32,7 @@ const noPingMark = 'no ping';
  */
 const pingScript = `
 ping -n -q -c 1 -W 1 -M do -s 56 127.0.0.1 >/dev/null 2>&1 || { echo '${noPingMark}'; exit 0; }
-exec xargs -P ${widthMax} -L 1 sh -c 'n=$1; shift; ping -n -q -c 1 -W 1 -M do "$@" >/dev/null 2>&1 && echo "$n"' ping
+exec xargs -P ${concurrencyMax} -L 1 sh -c 'n=$1; shift; ping -n -q -c 1 -W 1 -M do "$@" >/dev/null 2>&1 && echo "$n"' ping
 `;
 
 /** `enter`: a command that runs the tools in another namespace; DNS and TCP probes stay in this one. */
@@ -45,7 +45,7 @@ export function probingHost(enter: readonly string[] = []): DoctorHost {
   return {
     async ping(pings, signal) {
       if (pings.length === 0) return [];
-      const deadlineMs = 15_000 + Math.ceil(pings.length / widthMax) * 1_500;
+      const deadlineMs = 15_000 + Math.ceil(pings.length / concurrencyMax) * 1_500;
       const stdin = pings.map(pingLine).join('\n');
       const argv = [...enter, 'sh', '-c', pingScript];
       const { stdout } = await runCommand(argv, { stdin: `${stdin}\n`, deadlineMs, signal });
@@ -57,7 +57,8 @@ export function probingHost(enter: readonly string[] = []): DoctorHost {
       const answered = new Set(stdout.split('\n'));
       return pings.map((_, i) => answered.has(String(i)));
     },
-    connect: (connects, signal) => mapBounded(connects, widthMax, (one) => isAnswered(one, signal)),
+    connect: (connects, signal) =>
+      mapBounded(connects, concurrencyMax, (one) => isAnswered(one, signal)),
     async links() {
       const argv = [
         'sh',
@@ -93,10 +94,10 @@ function isAnswered({ from, to }: Connect, signal: AbortSignal): Promise<boolean
   signal.throwIfAborted();
   return new Promise((resolve) => {
     const socket = connect({ host: to, port: closedPort, localAddress: from });
-    const done = (isIt: boolean): void => {
+    const done = (result: boolean): void => {
       socket.destroy();
       signal.removeEventListener('abort', onAbort);
-      resolve(isIt);
+      resolve(result);
     };
     const onAbort = (): void => done(false);
     signal.addEventListener('abort', onAbort, { once: true });

@@ -44,9 +44,9 @@ export type NameAnswer = readonly string[] | undefined;
 
 /** Probes and information about the host, as needed by the diagnosis. */
 export interface DoctorHost {
-  /** Whether each ping was answered within a second, in order. Runs many at once. */
+  /** Whether each ping was answered within a second, in order. Runs them concurrently. */
   ping(pings: readonly Ping[], signal: AbortSignal): Promise<readonly boolean[]>;
-  /** Whether each TCP connection got a reply within 3 s, including a refusal, in order. Runs many at once. */
+  /** Whether each TCP connection got a reply within 3 s, including a refusal, in order. Runs concurrently. */
   connect(connects: readonly Connect[], signal: AbortSignal): Promise<readonly boolean[]>;
   links(): Promise<HostLinks>;
   /** Whether IPv6 is currently enabled. */
@@ -55,7 +55,7 @@ export interface DoctorHost {
   sockets(): Promise<readonly SocketOwner[]>;
   /** Asks this server for the IPv4 addresses of a name; takes up to 2 s. */
   lookUp(server: string, name: string): Promise<NameAnswer>;
-  /** Whether this server responds to questions; takes up to 4 s. */
+  /** Whether this server responds to queries; takes up to 4 s. */
   answersNames(server: string): Promise<boolean>;
   /** The host's own name servers, without those in `except`. */
   resolvers(except: ReadonlySet<string>): Promise<readonly string[]>;

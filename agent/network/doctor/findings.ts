@@ -7,20 +7,20 @@ import type { SocketOwner, VxlanDevice } from './doctor-host.ts';
 
 const namesShown = 3;
 
-/** The first few texts and the number of the remaining ones. */
+/** The first few strings and a count of the rest. */
 export function listed(texts: readonly string[]): string {
   const more = texts.length - namesShown;
   const shown = texts.slice(0, namesShown).join('; ');
   return more > 0 ? `${shown}; and ${more} more` : shown;
 }
 
-/** `complaint`: error of the last change to the networks; empty = none. */
+/** `lastError`: error of the last change to the networks; empty = none. */
 export function dataPathProblems(
   networks: readonly Network[],
   port: number,
   vxlans: readonly VxlanDevice[],
   sockets: readonly SocketOwner[],
-  complaint: string,
+  lastError: string,
 ): readonly NetworkProblem[] {
   const problems: NetworkProblem[] = [];
   const add = (what: string, evidence: string, remedy: string, networkId = ''): void => {
@@ -44,16 +44,16 @@ export function dataPathProblems(
       network.id,
     );
   }
-  if (complaint !== '')
+  if (lastError !== '')
     add(
       'some networks of this node could not be set up',
-      `the kernel reported: ${complaint}`,
+      `the kernel reported: ${lastError}`,
       `fix the cause; the node retries automatically`,
     );
   return problems;
 }
 
-/** `address`: to which other nodes send the overlay's packets; `own`: all addresses of this host. */
+/** `address`: where other nodes send overlay packets; `own`: all addresses of this host. */
 export function addressProblems(
   address: string,
   own: { readonly has: (address: string) => boolean },
@@ -110,7 +110,7 @@ export function portProblems(
         : `a process listens on port ${port}/${protocol}, which a service has published: it receives no connections`,
       evidence: `${owner} listens on it${isBlocked ? ' since before the port was published' : ''}`,
       remedy: isBlocked
-        ? `stop it, then the port is published here within 30 s; or publish another port ('tsctl service update --publish-add')`
+        ? `stop it, and the port will be published here within 30 s; or publish another port ('tsctl service update --publish-add')`
         : `configure another port for it, or stop publishing this one ('tsctl service update --publish-rm')`,
     });
   };
@@ -150,7 +150,7 @@ export function nameProblems(checks: readonly NameCheck[]): readonly NetworkProb
           got === undefined
             ? `no answer for '${name}' within 2 s; it should be ${should}`
             : `answered ${got.join(', ') || 'nothing'}, should be ${should}`,
-        remedy: `check which process uses port 53 ('ss -lunp sport = :53') and look for name server errors in the log of tesserad; restarting tesserad does not affect running tasks`,
+        remedy: `check which process uses port 53 ('ss -lunp sport = :53') and look for name server errors in the tesserad log; restarting tesserad does not affect running tasks`,
       });
     });
 }
@@ -186,7 +186,7 @@ export function resolverProblems(
   ];
 }
 
-/** `differences`: of the overlay; `ruleDifferences`: of the load balancer. Both must have been confirmed by a second check. */
+/** `differences`: the overlay's; `ruleDifferences`: the load balancer's. Both must be confirmed by a second check. */
 export function entryProblems(
   differences: readonly Difference[],
   ruleDifferences: readonly string[],
@@ -209,7 +209,7 @@ export function entryProblems(
         what: `${count(ruleDifferences.length, 'rule', 'rules')} for virtual addresses and published ports ${ruleDifferences.length === 1 ? 'differs' : 'differ'} from the cluster's state`,
         evidence: listed(ruleDifferences),
         remedy:
-          "the node repairs this within 5 min, or at once when tesserad is restarted; if it happens again, another program on this host modifies the table 'inet tessera_mesh' or flushes all rules: stop it",
+          "the node repairs this within 5 min, or immediately when tesserad restarts; if it happens again, another program on this host modifies the table 'inet tessera_mesh' or flushes all rules: stop it",
       }),
     );
   return problems;

@@ -1,5 +1,5 @@
 /**
- * Network diagnosis of a node, on request of the managers: probes the other nodes over each network, compares the kernel's
+ * Network diagnosis of a node, requested by the managers: probes the other nodes over each network, compares the kernel's
  * state with the network state, checks the name server and looks for port conflicts. Runs one diagnosis at a time, limited
  * in size, and does not change the host's configuration. The analysis is pure; `DoctorHost` runs `ip`, `ping` and the like.
  */

@@ -1,4 +1,4 @@
-/** Chooses the questions to test the node's name server with, and the expected answers. Pure. */
+/** Chooses the queries to test the node's name server with, and the expected answers. Pure. */
 import { EndpointMode } from '#proto';
 import type { NetworkService } from '#proto';
 import { gatewaysOf } from '../dns/name-table.ts';
@@ -12,7 +12,7 @@ export interface NameQuestion {
   readonly serviceId: string;
 }
 
-/** One service per network, asked at each of its gateways; at most `questionsMax`. */
+/** One service per network, queried at each of its gateways; at most `questionsMax`. */
 export function nameQuestions(
   view: NetworkView,
   networkIds: ReadonlySet<string>,

@@ -31,7 +31,7 @@ import { chooseTargets } from './targets.ts';
 export interface NetworkDoctorOptions {
   readonly nodeId: string;
   readonly host: DoctorHost;
-  readonly overlay: Pick<Overlay, 'complaint' | 'differences' | 'entryCount'>;
+  readonly overlay: Pick<Overlay, 'lastError' | 'differences' | 'entryCount'>;
   readonly loadBalancer: Pick<
     LoadBalancer,
     'checkPorts' | 'conflicts' | 'differences' | 'elementCount' | 'publishedCount'
@@ -50,7 +50,7 @@ const questionsMax = 64;
 /** A difference that persists for this time is not a change in progress. */
 const recheckMs: Ms = 1_000;
 const portsWaitMs: Ms = 3_000;
-const widthMax = 16;
+const concurrencyMax = 16;
 const tunnelPorts = slots.map(wireGuardPortOf);
 
 /** Diagnoses the networks of one host. */
@@ -167,9 +167,9 @@ export class NetworkDoctor implements NetworkConsumer {
       signal.throwIfAborted();
       const problem = NetworkProblem.create({
         check: 'tasks',
-        what: 'sending test packets from the network of a task failed',
+        what: "sending test packets from a task's network namespace failed",
         evidence: messageOf(error),
-        remedy: "see 'tsctl info' on this node and the log of its tesserad",
+        remedy: "see 'tsctl info' and the tesserad log on this node",
       });
       const check = NetworkCheck.create({ name: 'tasks', lookedAt: 1, wrong: 1 });
       return { paths: [], check, problems: [problem] };
@@ -267,7 +267,7 @@ export class NetworkDoctor implements NetworkConsumer {
         problems: [
           ...addressProblems(selfOf(view, nodeId)?.dataPathAddress ?? '', uplinks),
           ...ipv6Problems(networks, host.hasIpv6()),
-          ...dataPathProblems(networks, port, vxlans, sockets, overlay.complaint),
+          ...dataPathProblems(networks, port, vxlans, sockets, overlay.lastError),
         ],
       },
       {
@@ -283,10 +283,12 @@ export class NetworkDoctor implements NetworkConsumer {
   async #checkNames(view: NetworkView, networkIds: ReadonlySet<string>): Promise<LocalCheck> {
     const { host } = this.#options;
     const questions = nameQuestions(view, networkIds, questionsMax);
-    const checks = await mapBounded(questions, widthMax, (question) => this.#ask(view, question));
+    const checks = await mapBounded(questions, concurrencyMax, (question) =>
+      this.#ask(view, question),
+    );
     const gateways = new Set(questions.map(({ server }) => server));
     const resolvers = await host.resolvers(gateways);
-    const answering = await mapBounded(resolvers, widthMax, (one) => host.answersNames(one));
+    const answering = await mapBounded(resolvers, concurrencyMax, (one) => host.answersNames(one));
     const silent = resolvers.filter((_, i) => answering[i] !== true);
     const known = checks.filter((check) => check !== undefined);
     return {

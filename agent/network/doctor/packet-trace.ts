@@ -17,7 +17,7 @@ export interface Flow {
   readonly port: number;
 }
 
-/** Limit per flow, because traffic of users may match the same rules. */
+/** Limit per flow, because user traffic may match the same rules. */
 const packetsPerSecond = 20;
 /** Before all other chains: earlier ones would not be traced. */
 const priorityFirst = -2_147_483_648;
@@ -99,7 +99,7 @@ export function flowsIn(text: string, traceTable: TraceTable): ReadonlySet<numbe
   return new Set(own.flatMap((line) => markPattern.exec(line)?.[2] ?? []).map(Number));
 }
 
-/** By index of the flow: the first rule or policy that dropped one of its packets. */
+/** By flow index: the first rule or policy that dropped one of its packets. */
 export function dropsIn(
   text: string,
   traceTable: TraceTable = 'inet tessera_doctor',

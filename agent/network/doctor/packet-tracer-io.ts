@@ -25,21 +25,21 @@ export async function traceDrops(
 }
 
 /**
- * What `nft` prints of the packets that `lines` have traced, until `work` has resolved; `work` may read what has come so
+ * The `nft` trace output for the packets that `lines` select, collected until `work` resolves; `work` may read the output so
  * far. Undefined when this host cannot trace.
  */
 export async function runTrace(
   lines: readonly string[],
   work: (soFar: () => string) => Promise<unknown>,
 ): Promise<string | undefined> {
-  // A group of its own, so that both end. Without a home it keeps no history.
+  // Own process group, so that `timeout` and `nft` are killed together. Without a home directory, nft keeps no history.
   const child = spawn('timeout', ['-s', 'KILL', String(lifeSeconds), 'nft', '-i'], {
     detached: true,
     env: { ...toolEnvironment, HOME: '/dev/null' },
     stdio: ['pipe', 'pipe', 'pipe'],
   });
   let output = '';
-  let complaint = '';
+  let errorOutput = '';
   const closed = new Promise<void>((resolve) => {
     child.once('error', () => resolve());
     child.once('close', () => resolve());
@@ -48,7 +48,7 @@ export async function runTrace(
     if (output.length < outputMax) output += text;
   });
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    if (complaint.length < outputMax) complaint += text;
+    if (errorOutput.length < outputMax) errorOutput += text;
   });
   child.stdin.on('error', () => undefined);
   child.stdin.write(`${lines.join('\n')}\n`);
@@ -66,5 +66,5 @@ export async function runTrace(
       }
     await closed;
   }
-  return /^(?:\S+: )?Error/m.test(complaint) ? undefined : output;
+  return /^(?:\S+: )?Error/m.test(errorOutput) ? undefined : output;
 }

@@ -47,7 +47,7 @@ export class PathExaminer {
     const { host, networks, nodeId } = this.#options;
     const [attachments, gateway] = await Promise.all([networks.list(signal), host.gateway()]);
     const tasks = attachments.filter((one) => one.namespacePath !== '' && one.address !== '');
-    const own = tasks.some(isLeaving) ? undefined : await this.#makeNamespace(signal);
+    const own = tasks.some(hasDefaultRoute) ? undefined : await this.#makeNamespace(signal);
     try {
       const paths = taskPaths(view, own === undefined ? tasks : [...tasks, own], {
         nodeId,
@@ -137,5 +137,5 @@ export class PathExaminer {
   }
 }
 
-const isLeaving = ({ links }: NetworkAttachment): boolean =>
+const hasDefaultRoute = ({ links }: NetworkAttachment): boolean =>
   links.length === 0 || links.some(({ isDefault }) => isDefault);

@@ -7,11 +7,11 @@ export type Outcome = 'answered' | 'silent' | 'gone';
 
 /** Sends and traces packets from the namespaces of tasks. */
 export interface PathHost {
-  /** Tries each path once, with a timeout of 1 s (TCP: 2 s), many at once. Returns the outcomes in order. */
+  /** Tries each path once, with a timeout of 1 s (TCP: 2 s), concurrently. Returns the outcomes in order. */
   send(paths: readonly TaskPath[], signal: AbortSignal): Promise<readonly Outcome[]>;
-  /** Whether the address answers a ping of the host itself. */
+  /** Whether the address answers a ping from the host itself. */
   isAnswering(address: string, signal: AbortSignal): Promise<boolean>;
-  /** By index of the flow, the rule of this host that dropped a packet. Undefined when this host cannot trace packets. */
+  /** By flow index, the rule on this host that dropped a packet. Undefined when this host cannot trace packets. */
   trace(
     flows: readonly Flow[],
     vxlanPort: number,

@@ -58,9 +58,9 @@ function isOpen(host: string, port: number, signal: AbortSignal): Promise<boolea
   signal.throwIfAborted();
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: connectWaitMs, signal });
-    const done = (isIt: boolean) => (): void => {
+    const done = (result: boolean) => (): void => {
       socket.destroy();
-      resolve(isIt);
+      resolve(result);
     };
     socket.once('connect', done(true));
     socket.once('timeout', done(false));

@@ -1,4 +1,4 @@
-/** Probes the connectivity to other nodes, many at once. */
+/** Probes connectivity to other nodes concurrently. */
 import { NetworkProbeFailure, NetworkProbeFailureKind } from '#proto';
 import type { DoctorHost, Ping } from './doctor-host.ts';
 import type { Target } from './targets.ts';

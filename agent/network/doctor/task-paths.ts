@@ -43,28 +43,28 @@ export function taskPaths(
   const networks = [...view.networks.values()].filter(
     ({ id }) => networkIds.size === 0 || networkIds.has(id),
   );
-  const leaving = sources.flatMap((source): readonly Leaving[] => {
+  const egress = sources.flatMap((source): readonly EgressSource[] => {
     const way = source.links.find(({ isDefault }) => isDefault);
     if (source.links.length === 0) return [{ ...source, networkId: '', from: source.address }];
     return way === undefined ? [] : [{ ...source, networkId: way.networkId, from: way.address }];
   });
   return [
-    ...outside(leaving, options.gateway),
-    ...(networkIds.size === 0 ? publishedPorts(view, leaving[0], options) : []),
+    ...outside(egress, options.gateway),
+    ...(networkIds.size === 0 ? publishedPorts(view, egress[0], options) : []),
     ...networks.flatMap((network) => within(view, network, sources, options)),
   ].slice(0, pathsMax);
 }
 
 /** A task with a default route, and the network and address it uses. */
-interface Leaving extends Source {
+interface EgressSource extends Source {
   readonly networkId: string;
   readonly from: string;
 }
 
 /** One per network with default routes, because firewall rules may depend on the bridge. */
-function outside(leaving: readonly Leaving[], gateway: string): readonly TaskPath[] {
+function outside(egress: readonly EgressSource[], gateway: string): readonly TaskPath[] {
   if (gateway === '') return [];
-  const byNetwork = new Map(leaving.map((one) => [one.networkId, one]));
+  const byNetwork = new Map(egress.map((one) => [one.networkId, one]));
   return [...byNetwork.values()].map(({ namespacePath, networkId, from }) => ({
     namespacePath,
     path: PacketPath.create({
@@ -79,7 +79,7 @@ function outside(leaving: readonly Leaving[], gateway: string): readonly TaskPat
 
 function publishedPorts(
   view: NetworkView,
-  source: Leaving | undefined,
+  source: EgressSource | undefined,
   { nodeId, absent }: PathOptions,
 ): readonly TaskPath[] {
   const ingress = [...view.networks.values()].find(({ isIngress }) => isIngress);

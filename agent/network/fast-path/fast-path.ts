@@ -21,13 +21,13 @@ export interface FastPathOptions {
 
 const periodMs: Ms = 5_000;
 const none = tableText([]);
-/** Checks of the links per check of the host's rules; also the delay before refused rules are tried again. */
+/** The host's rules are verified, and rejected rules retried, once per this many link checks. */
 const checksPerRefresh = 12;
 
 /**
- * Updates the fast path rules when the links of tasks change. The rules are an optimization: other connections, and each
- * one at its start, take the normal path. So polling is sufficient, and a host without support (Linux before 5.16) is
- * logged only once.
+ * Updates the fast path rules when the links of tasks change. The rules are only an optimization: any connection they
+ * miss, and every new one, takes the normal path. So polling is sufficient, and a host without support (Linux before
+ * 5.16) is logged only once.
  */
 export class FastPath {
   readonly #options: FastPathOptions;

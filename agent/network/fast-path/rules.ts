@@ -5,7 +5,7 @@ export const tableName = 'netdev tessera_fast';
 
 /** A task's link to a network. */
 export interface Link {
-  /** Name of the host's end. */
+  /** Name of the host end of the veth pair. */
   readonly link: string;
   /** The network's VXLAN device; empty = it has none. */
   readonly wire: string;
@@ -15,7 +15,7 @@ export interface Link {
 }
 
 /** How long a connection bypasses the rules: new rules apply to it after this time at the latest. */
-const lasting = 'flags dynamic,timeout; timeout 2s; size 65536;';
+const expiry = 'flags dynamic,timeout; timeout 2s; size 65536;';
 /** One packet in this many is sampled, so that short connections have little overhead. */
 const samples = 256;
 /** The kernel's limit for devices per chain. */
@@ -45,7 +45,7 @@ interface Rules {
 const isMidStream = 'tcp flags & (fin | syn | rst) == 0';
 /**
  * Conntrack must see the end of a connection: otherwise the next one from the same port would go to the same task for half
- * a minute. A start means that the ports are reused: the old entry is deleted.
+ * a minute. A SYN means that the ports are being reused: the old entry is deleted.
  */
 const isStartOrEnd = 'tcp flags & (fin | syn | rst) != 0';
 
@@ -56,7 +56,7 @@ function plainRules({ ip }: Family, wire: string): Rules {
   const back = `${ip} daddr . ${ip} saddr . tcp dport . tcp sport`;
   const over = `${isStartOrEnd} delete @${flows} { ${there} } delete @${flows} { ${back} }`;
   return {
-    sets: [`set ${flows} { typeof ${there}; ${lasting} }`],
+    sets: [`set ${flows} { typeof ${there}; ${expiry} }`],
     fromHosts: [
       `${isMidStream} ${there} @${flows} fwd to ${ip} daddr map @${ip}_tasks_${wire}`,
       over,
@@ -77,8 +77,8 @@ function translatedRules(wire: string): Rules {
   const answer = 'ether saddr . ip daddr . @th,0,32';
   return {
     sets: [
-      `map ${there} { typeof ${call} : ether daddr; ${lasting} }`,
-      `map ${back} { typeof ${answer} : ip saddr; ${lasting} }`,
+      `map ${there} { typeof ${call} : ether daddr; ${expiry} }`,
+      `map ${back} { typeof ${answer} : ip saddr; ${expiry} }`,
     ],
     fromHosts: [
       `${isMidStream} ip saddr set ${answer} map @${back} fwd to ip daddr map @ip_tasks_${wire}`,
@@ -115,8 +115,8 @@ function familyText(family: Family, wire: string, links: readonly Link[]) {
   return {
     text: [
       `map ${ip}_tasks_${wire} { typeof ${ip} daddr : meta oif; elements = { ${elements} }; }`,
-      `set ${busy} { typeof ${ip} saddr; ${lasting} }`,
-      `set ${seen} { typeof ${flow}; ${lasting} }`,
+      `set ${busy} { typeof ${ip} saddr; ${expiry} }`,
+      `set ${seen} { typeof ${flow}; ${expiry} }`,
       ...of('sets'),
       ...chain('from_hosts', of('fromHosts')),
       ...chain('from_tasks', of('fromTasks')),
@@ -161,7 +161,7 @@ function networkText(wire: string, all: readonly Link[]): string {
   ].join('\n');
 }
 
-/** Replaces the table by one for these links; deletes it when no link has a VXLAN device. */
+/** Replaces the table with one for these links; deletes it when no link has a VXLAN device. */
 export function tableText(links: readonly Link[]): string {
   const networks = Map.groupBy(
     links.filter(({ wire }) => wire !== ''),

@@ -31,7 +31,7 @@ const overlayBridges = `${bridgePrefix}*`;
 const defaultBridge = 'tessera0';
 
 /**
- * `uplinks`: devices to the outside, sorted. Without bridges of other programs: access to what is behind them is up to
+ * `uplinks`: external devices, sorted. Excludes other programs' bridges: access to what is behind them is up to
  * their owner.
  */
 export function acceptRulesOf(
@@ -57,7 +57,7 @@ export function acceptRulesOf(
   };
 }
 
-/** Addresses and ports at which this node receives packets of other hosts, sorted. */
+/** Addresses and ports at which this node receives packets from other hosts, sorted. */
 export function dataPathsOf(
   view: NetworkView,
   nodeId: string,

@@ -9,8 +9,8 @@ import { ChainEvents } from './chain-events.ts';
 /** `nft monitor` keeps every element it has seen; beyond this size it is replaced. Pages of 4 KiB. */
 const pagesMax = (64 << 20) / 4_096;
 
-/** A process that exits sooner is not replaced at once but by the next check. */
-const soundAfterMs = 1_000;
+/** A process that exits sooner than this is restarted by the next check instead of immediately. */
+const uptimeMinMs = 1_000;
 
 export class ChainWatch {
   #child: ChildProcess | undefined;
@@ -30,7 +30,7 @@ export class ChainWatch {
     });
     child.on('error', () => undefined);
     child.on('exit', () => {
-      if (this.#child === child && performance.now() - startedAtMs > soundAfterMs) onChange();
+      if (this.#child === child && performance.now() - startedAtMs > uptimeMinMs) onChange();
     });
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       if (events.read(text)) onChange();

@@ -10,7 +10,7 @@ export type IptablesTool =
 export interface ForeignTable {
   /** The tool to change it with. */
   readonly tool: 'nft' | IptablesTool;
-  /** As `inet firewalld`; `filter` for iptables. */
+  /** E.g. `inet firewalld`; `filter` for iptables. */
   readonly name: string;
   readonly chains: ForeignChains;
 }

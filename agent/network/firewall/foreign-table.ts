@@ -22,7 +22,7 @@ export interface ForeignRule {
   readonly target: string;
   /** The rule has no conditions. */
   readonly isForAll: boolean;
-  /** Reverse path filter (`fib`): drops packets that arrive on another device than replies would leave through. */
+  /** Reverse path filter (`fib`): drops packets that arrive on a device other than the one replies would use. */
   readonly isReversePathFilter: boolean;
   /** As printed by the tool, for comparison. */
   readonly text: string;
@@ -83,10 +83,10 @@ function isIdle({ verdict, target }: ForeignRule, chains: ForeignChains): boolea
 }
 
 /**
- * The position of our jump in a base chain: an index among the rules without our own. Undefined when the chain only drops
- * specific packets and needs no rule of ours.
+ * The position of our jump in a base chain: an index into the rules, not counting our own. Undefined when the chain
+ * only drops specific packets and needs no rule of ours.
  */
-export function placeOf(chain: ForeignChain, chains: ForeignChains): number | undefined {
+export function jumpPositionOf(chain: ForeignChain, chains: ForeignChains): number | undefined {
   const rules = chain.rules.filter((rule) => !isOwnJump(rule));
   if (chain.hook === 'prerouting') {
     const filter = rules.findIndex(({ isReversePathFilter }) => isReversePathFilter);
@@ -94,10 +94,11 @@ export function placeOf(chain: ForeignChain, chains: ForeignChains): number | un
   }
   const end = rules.findIndex((rule) => refusesRest(rule, chains));
   if (end === -1 && !chain.isRefusingByPolicy) return undefined;
-  let place = end === -1 ? rules.length : end;
+  let position = end === -1 ? rules.length : end;
   // Accepted packets must not be logged as blocked.
-  for (let rule = rules[place - 1]; rule && isIdle(rule, chains); rule = rules[place - 1]) place--;
-  return place;
+  for (let rule = rules[position - 1]; rule && isIdle(rule, chains); rule = rules[position - 1])
+    position--;
+  return position;
 }
 
 /** Changes to one base chain and to our chain that it jumps to. */
@@ -118,18 +119,18 @@ export function adjustmentsOf(
   wanted: (hook: Hook) => readonly string[],
 ): readonly Adjustment[] {
   return [...chains.values()].flatMap((chain) => {
-    const place = placeOf(chain, chains);
+    const position = jumpPositionOf(chain, chains);
     const own = chain.rules.filter(isOwnJump);
     // Existing rules are kept even when not needed: a program that reloads its rules accepts everything for a moment.
-    if (chain.hook === undefined || (place === undefined && own.length === 0)) return [];
+    if (chain.hook === undefined || (position === undefined && own.length === 0)) return [];
     const ownChain = chainNames[chain.hook];
     const rules = wanted(chain.hook);
     const present = chains.get(ownChain)?.rules.map(({ text }) => text);
     const contents = present?.join('\n') === rules.join('\n') ? undefined : rules;
     const isPlaced =
-      own.length === 1 && (place === undefined || chain.rules.findIndex(isOwnJump) === place);
+      own.length === 1 && (position === undefined || chain.rules.findIndex(isOwnJump) === position);
     if (isPlaced && contents === undefined) return [];
-    const index = place ?? 0;
+    const index = position ?? 0;
     const before = chain.rules.filter((rule) => !isOwnJump(rule))[index];
     const misplaced = isPlaced ? [] : own;
     const jump = isPlaced ? undefined : { index, before };

@@ -69,10 +69,14 @@ function ruleText({ from, to, dataPath }: AcceptRule): string {
 }
 
 /** Sets the accept rules; input for `iptables-restore --noflush`. Empty = no change. */
-export function iptablesChange(chains: ForeignChains, passes: AcceptRules, family: 4 | 6): string {
+export function iptablesChange(
+  chains: ForeignChains,
+  acceptRules: AcceptRules,
+  family: 4 | 6,
+): string {
   const isOfFamily = ({ dataPath }: AcceptRule): boolean =>
     dataPath === undefined || dataPath.address.includes(':') === (family === 6);
-  const wanted = (hook: Hook) => passes[hook].filter(isOfFamily).map(ruleText);
+  const wanted = (hook: Hook) => acceptRules[hook].filter(isOfFamily).map(ruleText);
   const lines = adjustmentsOf(chains, wanted).flatMap((one) => [
     ...(one.contents === undefined ? [] : [`:${one.ownChain} - [0:0]`]),
     ...(one.contents ?? []).map((text) => `-A ${one.ownChain} ${text}`),

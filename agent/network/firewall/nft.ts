@@ -24,7 +24,7 @@ const listingSchema = v.object({
   nftables: v.array(v.object({ chain: v.optional(chainSchema), rule: v.optional(ruleSchema) })),
 });
 
-/** As `inet firewalld`. */
+/** E.g. `inet firewalld`. */
 export type TableName = string;
 
 /** Tables with filter chains, without our own. */
@@ -123,10 +123,14 @@ function ruleText({ from, to, dataPath }: AcceptRule): string {
 }
 
 /** Sets the accept rules in one transaction. Empty = no change. */
-export function nftChange(table: TableName, chains: ForeignChains, passes: AcceptRules): string {
+export function nftChange(
+  table: TableName,
+  chains: ForeignChains,
+  acceptRules: AcceptRules,
+): string {
   const [family] = table.split(' ');
   const wanted = (hook: Hook) =>
-    passes[hook].filter(({ dataPath }) => isOfFamily(dataPath?.address, family)).map(ruleText);
+    acceptRules[hook].filter(({ dataPath }) => isOfFamily(dataPath?.address, family)).map(ruleText);
   const lines = adjustmentsOf(chains, wanted).flatMap((one) => {
     const jump = `jump ${one.ownChain}`;
     const place = one.jump?.before && `position ${one.jump.before.handle}`;

@@ -22,7 +22,7 @@ export interface OtherFirewallsOptions {
   readonly metrics: Metrics;
 }
 
-/** Period of checks without a notification: changes by iptables-legacy are not reported. */
+/** Polling interval: changes made with iptables-legacy trigger no notification. */
 const checkEveryMs: Ms = 15_000;
 /** First check after a new watch, which needs a moment to start. */
 const firstCheckMs: Ms = 1_000;
@@ -51,7 +51,7 @@ export class OtherFirewalls implements NetworkConsumer {
   /** firewalld owns its table: changes go through firewall-cmd. */
   #isFirewalldOwner = false;
   /** Errors of the last check, by table; each is logged once. */
-  #complaints: ReadonlyMap<string, string> = new Map();
+  #errors: ReadonlyMap<string, string> = new Map();
 
   constructor(options: OtherFirewallsOptions) {
     this.#options = options;
@@ -63,7 +63,7 @@ export class OtherFirewalls implements NetworkConsumer {
     options.metrics.observedGauge(
       'tessera_firewall_problems',
       'Tables of other firewalls in which accept rules for tasks could not be set.',
-      () => this.#complaints.size,
+      () => this.#errors.size,
     );
   }
 
@@ -113,9 +113,9 @@ export class OtherFirewalls implements NetworkConsumer {
 
   async #adjust(isLeaving: boolean): Promise<void> {
     const { host, log } = this.#options;
-    const complaints = new Map<string, string>();
+    const errors = new Map<string, string>();
     const reading = await host.read().catch((error: unknown) => {
-      complaints.set('the packet filter', messageOf(error));
+      errors.set('the packet filter', messageOf(error));
       return undefined;
     });
     const uplinks = reading === undefined ? [] : await host.uplinks().catch(() => []);
@@ -127,17 +127,17 @@ export class OtherFirewalls implements NetworkConsumer {
         log.info('updated accept rules for tasks in another firewall', { table: name });
       } catch (error) {
         // This table drops everything while firewalld reloads and disappears right after.
-        if (table.name !== 'inet firewalld_policy_drop') complaints.set(name, messageOf(error));
+        if (table.name !== 'inet firewalld_policy_drop') errors.set(name, messageOf(error));
       }
     }
     if (reading !== undefined)
       await this.#adjustUserTable(reading.hasUserChains, isLeaving).catch((error: unknown) =>
-        complaints.set(userTable, messageOf(error)),
+        errors.set(userTable, messageOf(error)),
       );
-    for (const [table, err] of complaints)
-      if (this.#complaints.get(table) !== err)
-        log.warn('another firewall may drop packets of tasks', { table, err });
-    this.#complaints = complaints;
+    for (const [table, err] of errors)
+      if (this.#errors.get(table) !== err)
+        log.warn('another firewall may drop task traffic', { table, err });
+    this.#errors = errors;
   }
 
   /** False when nothing had to be changed. */
@@ -190,9 +190,9 @@ export class OtherFirewalls implements NetworkConsumer {
 
 const familyOf = ({ tool }: ForeignTable): 4 | 6 => (tool.startsWith('ip6') ? 6 : 4);
 
-function changeOf(table: ForeignTable, passes: AcceptRules): string {
-  if (table.tool === 'nft') return nftChange(table.name, table.chains, passes);
-  return iptablesChange(table.chains, passes, familyOf(table));
+function changeOf(table: ForeignTable, acceptRules: AcceptRules): string {
+  if (table.tool === 'nft') return nftChange(table.name, table.chains, acceptRules);
+  return iptablesChange(table.chains, acceptRules, familyOf(table));
 }
 
 function removalOf(table: ForeignTable): string {

@@ -5,7 +5,7 @@
 import type { ForeignChains } from './foreign-table.ts';
 
 export const userTable = 'inet tessera_user';
-/** New connections to published ports, and new connections of tasks to the outside. */
+/** New connections to published ports, and new outbound connections from tasks. */
 const userChains = ['published', 'outgoing'] as const;
 /** Our own chains in that table. */
 const callingChains = ['forward', 'from_tasks'] as const;
@@ -38,7 +38,7 @@ table ${userTable} {
 }
 `;
 
-/** `chains`: of the table. The administrator's rules are kept, and used again when the node joins a cluster. */
+/** `chains`: the table's chains. The administrator's rules are kept, and used again when the node joins a cluster. */
 export function userTableRemoval(chains: ForeignChains): string {
   const isEmpty = [...chains.values()].every(
     ({ name, rules }) => callingChains.some((own) => own === name) || rules.length === 0,

@@ -17,7 +17,7 @@ export function bareAddress(text: string): BareAddress | undefined {
   return { family: parsed.kind() === 'ipv4' ? 4 : 6, address: parsed.toString() };
 }
 
-/** The valid ones of an IPv4 and an IPv6 address. */
+/** Parses an IPv4 and an IPv6 address, skipping invalid ones. */
 export function bareAddresses(address: string, addressV6: string): readonly BareAddress[] {
   return [address, addressV6].flatMap((text) => bareAddress(text) ?? []);
 }

@@ -10,7 +10,7 @@ export interface ConntrackFilter {
   readonly address: string;
   /** IP protocol number. */
   readonly protocol: string;
-  /** Of TCP; undefined for protocols without states. */
+  /** TCP state; undefined for protocols without states. */
   readonly state: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Differences between the wanted and the actual load balancer table, as text. Pure. */
+/** Differences between the desired and the actual load balancer table, as text. Pure. */
 import type { Elements } from './table-contents.ts';
 
 /** Each as `MAP KEY: stale`, `missing` or `VALUE, should be VALUE`; sorted. */

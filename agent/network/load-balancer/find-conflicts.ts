@@ -17,7 +17,7 @@ export interface Conflicts {
   readonly onLoopback: ReadonlySet<string>;
 }
 
-/** `ownAddresses`: of our bridges; ports are not published there, so listeners on them do not conflict. */
+/** `ownAddresses`: our bridge addresses; ports are not published there, so listeners on them do not conflict. */
 export function findConflicts(
   ports: readonly PortConfig[],
   listeners: readonly Listener[],

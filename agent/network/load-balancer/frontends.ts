@@ -10,7 +10,7 @@ export interface Frontend {
   readonly family: Family;
   /** As in the frontend's maps: an address, `PROTOCOL . PORT` or both; the protocol as a number. */
   readonly key: string;
-  /** Port of the tasks; undefined = the port the client connected to. */
+  /** The tasks' port; undefined = the port the client connected to. */
   readonly targetPort: number | undefined;
   /** 0 = no session affinity. */
   readonly affinitySeconds: number;
@@ -131,7 +131,7 @@ class ActiveFrontend implements PoolObserver {
   }
 }
 
-/** A frontend that belongs to a service, or that it waits for while another service still has it. */
+/** A service's claim on a frontend: active, or waiting while another service still holds the key. */
 export type Claim = { readonly frontend: Frontend };
 
 /**

@@ -26,7 +26,7 @@ export class IngressGuard {
   readonly #hostPorts = new Map<string, readonly PortConfig[]>();
   /** By service key. */
   readonly #elements = new Map<string, readonly Element[]>();
-  /** Number of users of an element: several ports may have the same target. */
+  /** Reference count per element: several ports may have the same target. */
   readonly #useCounts = new Map<string, number>();
 
   constructor(contents: TableContents, nodeId: string) {

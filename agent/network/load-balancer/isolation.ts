@@ -1,6 +1,6 @@
 /**
  * Access control on isolated networks: for each service with tasks on this host, the set of addresses that may connect to
- * them, which are its own and those of the services it allows. Pure.
+ * them: its own addresses and those of the services it allows. Pure.
  */
 import type { Endpoint, Network, NetworkService } from '#proto';
 import { serviceKey } from '../view/view.ts';
@@ -26,7 +26,7 @@ export class Isolation {
   readonly #endpoints = new Map<string, Map<string, Endpoint>>();
   readonly #allowed = new Map<string, readonly string[]>();
   readonly #guarded = new Map<string, Guarded>();
-  /** By key of a service, the keys of the guarded services that allow it. */
+  /** By service key: the keys of the guarded services that allow it. */
   readonly #allowedBy = new Map<string, Set<string>>();
 
   constructor(contents: TableContents, nodeId: string) {

@@ -77,6 +77,6 @@ function textOf(value: unknown): string {
     if ('goto' in value) return `goto ${value.goto.target}`;
     return `jump ${value.jump.target}`;
   }
-  // Not written by us: it must not match any wanted value.
+  // Not written by us: it must not match any desired value.
   return JSON.stringify(value);
 }

@@ -15,7 +15,7 @@ import { deletionLines, unrepliedScript } from './stale-udp-flows.ts';
 /** Loading or listing a table with tens of thousands of elements takes seconds. */
 const nftDeadlineMs = 60_000;
 
-/** `prefix`: a command that runs the tools in another namespace, as `ip netns exec NAME`. */
+/** `prefix`: a command that runs the tools in another namespace, e.g. `ip netns exec NAME`. */
 export function nftHost(prefix: readonly string[] = [], log?: Logger): LoadBalancerHost {
   const shell = new Shell(prefix);
   const session = new NftSession(prefix, (err) =>

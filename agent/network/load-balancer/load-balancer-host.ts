@@ -11,7 +11,7 @@ export interface TableListing extends Structure {
 
 /** What the load balancer needs from its host. */
 export interface LoadBalancerHost {
-  /** Applies one nft transaction. Rejects with RUNTIME_ERROR and nft's message; nothing was applied then. */
+  /** Applies one nft transaction. Rejects with RUNTIME_ERROR and nft's message; in that case nothing was applied. */
   apply(text: string): Promise<void>;
   /** The load balancer's table; undefined when it does not exist. */
   list(): Promise<TableListing | undefined>;
@@ -26,6 +26,6 @@ export interface LoadBalancerHost {
   ): Promise<void>;
   /** Deletes unreplied UDP flows that reached these ports while no task was behind them. */
   deleteStaleUdpFlows(ports: readonly StaleUdpPort[]): Promise<void>;
-  /** Sockets that processes of the host listen on. */
+  /** Sockets that host processes listen on. */
   listeners(): Promise<readonly Listener[]>;
 }

@@ -39,7 +39,7 @@ export class LoadBalancerRules {
   /** By service key and family. */
   readonly #pools = new Map<string, BackendPool>();
   readonly #services = new Map<string, KnownService>();
-  /** UDP ports that have got their first backend, by frontend key. */
+  /** UDP ports that gained their first backend, by frontend key. */
   readonly #newUdpPorts = new Map<string, StaleUdpPort>();
   #hostOwned: ReadonlySet<string> = new Set();
   #havePortsChanged = false;
@@ -64,7 +64,7 @@ export class LoadBalancerRules {
   }
 
   /**
-   * Ports, by `portName`, that stay with processes of the host: on all addresses, or only for the host's own connections
+   * Ports, by `portName`, that are left to host processes: on all addresses, or only for the host's own connections
    * to 127.0.0.1.
    */
   setHostOwnedPorts(everywhere: ReadonlySet<string>, onLoopback: ReadonlySet<string>): void {
@@ -77,19 +77,19 @@ export class LoadBalancerRules {
     for (const name of onLoopback) this.contents.set('kept', name);
   }
 
-  /** All ports that services publish, including those that stay with processes of the host. */
+  /** All ports that services publish, including those left to host processes. */
   publishedPorts(): readonly PortConfig[] {
     return [...this.#services.values()].flatMap(({ service }) => service.ports);
   }
 
-  /** Whether services have published or given up ports since the last call. */
+  /** Whether services have published or unpublished ports since the last call. */
   takeHavePortsChanged(): boolean {
     const haveChanged = this.#havePortsChanged;
     this.#havePortsChanged = false;
     return haveChanged;
   }
 
-  /** UDP ports that have got their first backend since the last call. */
+  /** UDP ports that gained their first backend since the last call. */
   takeNewUdpPorts(): readonly StaleUdpPort[] {
     const opened = [...this.#newUdpPorts.values()];
     this.#newUdpPorts.clear();

@@ -22,19 +22,21 @@ export interface LoadBalancerOptions {
   readonly metrics: Metrics;
 }
 
-/** Minimum time between the start of two batches; the first change after a pause is written at once. */
+/** Minimum time between the start of two batches; the first change after an idle period is written immediately. */
 const batchPauseMs: Ms = 50;
 /** How long the table of a previous run is left unchanged while waiting for the managers. */
 const adoptWaitMs: Ms = 10_000;
 /**
- * How long the old routing stays in place while links to new tasks are being set up; shorter than the managers delay the
- * stop of old tasks. A client whose link is late retransmits after a second; one routed to a stopped task is refused.
+ * How long the old routing stays in place while links to new tasks are being set up; shorter than the managers' delay
+ * before stopping old tasks. A client whose link is late retransmits after a second; one routed to a stopped task is
+ * refused.
  */
 const pathsWaitMs: Ms = 1_000;
 /**
- * How long TCP connections to a removed task are kept. If only its node was given up, the task may still be running and
- * finish its response; clients of a dead task get a reset at their first retransmission after this time. TCP sends these
- * some 3, 6.5 and 14 s after the last answer, and a lost node is DOWN after 3 s: this reaches the one at 6.5 s.
+ * How long TCP connections to a removed task are kept. If its node was merely declared down, the task may still be
+ * running and finish its response; clients of a dead task get a reset on their first retransmission after this time.
+ * TCP retransmits about 3, 6.5 and 14 s after the last reply, and a lost node is DOWN after 3 s, so this value catches
+ * the retransmission at 6.5 s.
  */
 const drainMs: Ms = 2_500;
 const verifyEveryMs: Ms = 5 * 60_000;
@@ -42,7 +44,7 @@ const checkPortsEveryMs: Ms = 30_000;
 const retry = { baseMs: 200, maxMs: 10_000, jitter: 0.3 } as const;
 
 /**
- * Keeps the load balancer's table in the kernel in line with the network state: batches changes, repairs the table when
+ * Keeps the load balancer's table in the kernel in sync with the network state: batches changes, repairs the table when
  * others have modified it, and adopts the table of a previous run. Connections survive a restart of this process.
  */
 export class LoadBalancer implements NetworkConsumer {
@@ -174,7 +176,7 @@ export class LoadBalancer implements NetworkConsumer {
   }
 
   /**
-   * Differences between the wanted table and the one in the kernel, which is read but not changed; empty while a write is
+   * Differences between the desired table and the one in the kernel, which is read but not changed; empty while a write is
    * in progress. RUNTIME_ERROR when it cannot be read.
    */
   async differences(): Promise<readonly string[]> {
@@ -223,22 +225,22 @@ export class LoadBalancer implements NetworkConsumer {
     this.#lastStartMs = clock.monotonic();
     const waiting = this.#waiting;
     this.#waiting = [];
-    let againMs: Ms | undefined;
+    let retryMs: Ms | undefined;
     try {
       await this.#pathsReady;
-      againMs = await this.#write();
+      retryMs = await this.#write();
       this.#failures = 0;
     } catch (error) {
       // The next attempt reads the table back and changes only what differs.
       this.#table = 'unknown';
-      againMs = this.#failures === 0 ? 0 : backoffMs(retry, this.#failures, random);
+      retryMs = this.#failures === 0 ? 0 : backoffMs(retry, this.#failures, random);
       this.#failures++;
       log.warn('writing load balancer rules failed, will retry', { err: messageOf(error) });
     }
-    if (againMs === undefined) for (const waiter of waiting) waiter.resolve();
+    if (retryMs === undefined) for (const waiter of waiting) waiter.resolve();
     else this.#waiting.unshift(...waiting);
     this.#isBusy = false;
-    if (this.#waiting.length > 0 || this.#drainedBatches.length > 0) this.#runSoon(againMs ?? 0);
+    if (this.#waiting.length > 0 || this.#drainedBatches.length > 0) this.#runSoon(retryMs ?? 0);
   }
 
   /** Writes one batch; resolves to a delay when it must not be written yet. */
@@ -267,7 +269,7 @@ export class LoadBalancer implements NetworkConsumer {
     return undefined;
   }
 
-  /** Deletes conntrack entries that are outdated by this batch. */
+  /** Deletes conntrack entries that this batch made stale. */
   async #deleteOldFlows(): Promise<void> {
     const { host, log } = this.#options;
     const { releasedAddresses } = this.#rules;
@@ -330,7 +332,7 @@ export class LoadBalancer implements NetworkConsumer {
     if (!isIntact(listing, this.#chains)) {
       this.#repairs.inc();
       this.#chains = new Map();
-      log.warn('load balancer rules had been modified, recreated them', {
+      log.warn('load balancer rules were modified, recreating them', {
         table: loadBalancerTable,
       });
       return contents.takeAll();
@@ -351,7 +353,7 @@ export class LoadBalancer implements NetworkConsumer {
     // Changes made in the meantime are checked next time.
     if (writes !== this.#writes || this.#isBusy || this.#waiting.length > 0) return;
     const isSame = listing !== undefined && isIntact(listing, this.#chains);
-    if (isSame && this.#rules.contents.isAs(listing)) {
+    if (isSame && this.#rules.contents.matches(listing)) {
       this.#chains = listing.chains;
       return;
     }

@@ -15,12 +15,12 @@ import { toolEnvironment } from '../../host/command-io.ts';
 const linesMax = 1_000;
 /** Longer transactions go through `nft -f`; in characters. */
 export const lineLengthMax = 16 << 10;
-/** Characters on standard error. */
+/** Limit on standard error output, in characters. */
 const outputLengthMax = 1 << 20;
 
-/** Time for the first reply. */
+/** Timeout for the first reply. */
 const probeMs: Ms = 10_000;
-/** After a first reply that did not come in time, as on a busy host; doubles each time. */
+/** Delay before probing again when the first reply timed out, e.g. on a busy host; doubles each time. */
 const probePauseMs: Ms = 60_000;
 
 /** A transaction for `nft -f -`, as one line. */
@@ -77,8 +77,8 @@ export class NftSession {
 
   /**
    * Resolves to nft's errors: empty = applied, otherwise nothing was applied. Undefined when this nft has no interactive
-   * mode, or is slow to begin; nothing was applied. After DEADLINE_EXCEEDED or RUNTIME_ERROR (nft exited) the outcome is unknown. `line`:
-   * without line breaks.
+   * mode, or is slow to start; nothing was applied. After DEADLINE_EXCEEDED or RUNTIME_ERROR (nft exited) the outcome
+   * is unknown. `line` must not contain line breaks.
    */
   run(line: string, deadlineMs: Ms): Promise<string | undefined> {
     const output = this.#last.then(() => this.#run(line, deadlineMs));

@@ -9,7 +9,7 @@ import { families } from './structure.ts';
 import type { Elements } from './table-contents.ts';
 
 /**
- * Resolves conflicts between published ports and processes of the host that listen on the same port: whoever had the port
+ * Resolves conflicts between published ports and host processes that listen on the same port: whoever had the port
  * first keeps it. If published ports always won, publishing port 22 would make every node unreachable; if processes always
  * won, any of them could take a published service off its node. Conflicts are logged and counted.
  */
@@ -17,11 +17,11 @@ export class PortConflicts {
   readonly #host: LoadBalancerHost;
   readonly #rules: LoadBalancerRules;
   readonly #log: Logger;
-  /** Not published, because a process of the host had the port first. */
+  /** Not published, because a host process had the port first. */
   readonly #blocked = new Set<string>();
   /** Published by the load balancer. */
   readonly #published = new Set<string>();
-  /** Published ports that a process listens on too, without being reached. */
+  /** Published ports that a process also listens on; it receives no connections. */
   readonly #shadowed = new Set<string>();
   /** Ports on which processes listen on 127.0.0.1 only, as last listed. */
   #onLoopback: ReadonlySet<string> = new Set();
@@ -40,7 +40,7 @@ export class PortConflicts {
     return { blocked: this.#blocked, shadowed: this.#shadowed };
   }
 
-  /** To be called before changes are written. `elements`: of a previous run, whose ports stay published. */
+  /** To be called before changes are written. `elements`: left by a previous run, whose ports stay published. */
   async admit(elements: Elements | undefined): Promise<void> {
     if (!this.#rules.takeHavePortsChanged()) return;
     const found = await this.#find();

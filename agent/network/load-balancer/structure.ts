@@ -61,7 +61,7 @@ const numbers = 'numgen random mod 65536';
 
 /**
  * Limits of nft 1.0.6: a map with a random number in its key must be declared with `typeof`; declared so, a map to address and
- * port supports a single protocol, hence the separate maps of ports; and `nft` aborts on a map with keys over 16 bytes that
+ * port supports a single protocol, hence the separate port maps; and `nft` aborts on a map with keys over 16 bytes that
  * packets fill, hence one map of clients per key.
  */
 function frontendText(kind: FrontendKind, family: Family): string {
@@ -297,7 +297,7 @@ export function affinityParts(
     kind: 'chain',
     name: `${kind}${family}_affinity_${ending}_${seconds}s`,
     lines: [
-      // A backend that accepts no connections is missing in the last map: its clients fall through.
+      // A backend that accepts no connections is missing from the last map: its clients fall through.
       `ct mark set ${client} map @${clients} ${remember} ${dnat}`,
       `delete @${clients} { ${client} : ct mark }`,
       `${of} vmap @${maps.draws}`,

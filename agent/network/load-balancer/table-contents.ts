@@ -1,5 +1,5 @@
 /**
- * Wanted contents of the load balancer's table beside its skeleton. Tracks what has changed since the last write and
+ * Desired contents of the load balancer's table, apart from its skeleton. Tracks what has changed since the last write and
  * returns it as transactions for `nft -f`. Pure.
  */
 import { assert } from '#lib';
@@ -9,7 +9,7 @@ import type { Part } from './structure.ts';
 /** Elements by map or set, then key; elements of sets have an empty value. */
 export type Elements = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
-/** Contents of the table in the kernel. `kinds`: of all chains, maps and sets, by name. */
+/** Contents of the table in the kernel. `kinds`: the kind of each chain, map and set, by name. */
 export interface Listing {
   readonly elements: Elements;
   readonly kinds: ReadonlyMap<string, Part['kind']>;
@@ -40,7 +40,7 @@ const where = `inet ${loadBalancerTable}`;
 
 export class TableContents {
   readonly #elements = new Map<string, Map<string, string>>();
-  /** Values in the kernel of the elements that have changed since the last write; undefined = not there. */
+  /** Kernel values of the elements that have changed since the last write; undefined = absent. */
   readonly #before = new Map<string, Map<string, string | undefined>>();
   readonly #parts = new Map<string, Held>();
   #elementCount = 0;
@@ -114,7 +114,7 @@ export class TableContents {
     return { steps: [[table, ...steps].join('')], elementCount };
   }
 
-  /** Changes that bring the existing table, whose skeleton is intact, to the wanted contents. Counts as written. */
+  /** Changes that bring the existing table, whose skeleton is intact, to the desired contents. Counts as written. */
   takeDifference(listing: Listing): TableChange {
     for (const [name, held] of this.#parts) held.isInKernel = listing.kinds.has(name);
     // Parts left by a previous run that are no longer used.
@@ -136,8 +136,8 @@ export class TableContents {
     return this.#change(changes);
   }
 
-  /** Whether the listing matches the wanted contents. */
-  isAs({ elements, kinds }: Listing): boolean {
+  /** Whether the listing matches the desired contents. */
+  matches({ elements, kinds }: Listing): boolean {
     for (const [name, { users }] of this.#parts) if (users > 0 && !kinds.has(name)) return false;
     const names = new Set([...this.#elements.keys(), ...elements.keys()]);
     return [...names].every((name) => {

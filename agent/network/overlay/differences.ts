@@ -1,4 +1,4 @@
-/** Compares the wanted and the actual state of a host. Pure. */
+/** Compares the desired and the actual state of a host. Pure. */
 import { parseKey } from './entries.ts';
 import type { Entries, EntryKind } from './entries.ts';
 import { taskLinkPrefix } from './names.ts';
@@ -23,7 +23,7 @@ const ownKinds: ReadonlySet<EntryKind> = new Set([
   'element',
 ]);
 
-/** Sorted by key. Without the ports of tasks, which disappear with their links. */
+/** Sorted by key. Excludes the bridge ports of tasks, which disappear with their links. */
 export function differencesOf(desired: Entries, present: Entries): readonly Difference[] {
   const found: Difference[] = [];
   for (const [key, wanted] of desired)
@@ -31,8 +31,8 @@ export function differencesOf(desired: Entries, present: Entries): readonly Diff
   for (const [key, value] of present) {
     if (desired.has(key)) continue;
     const { kind } = parseKey(key);
-    const isOfTask = kind === 'port' && value.startsWith(taskLinkPrefix);
-    if (ownKinds.has(kind) && !isOfTask) found.push({ key, wanted: undefined, present: value });
+    const isTaskPort = kind === 'port' && value.startsWith(taskLinkPrefix);
+    if (ownKinds.has(kind) && !isTaskPort) found.push({ key, wanted: undefined, present: value });
   }
   return found.toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }

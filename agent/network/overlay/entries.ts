@@ -1,5 +1,5 @@
 /**
- * The overlay's kernel state as a flat map of entries, so that wanted and actual state can be compared by key. Pure.
+ * The overlay's kernel state as a flat map of entries, so that desired and actual state can be compared by key. Pure.
  *
  * | key | value |
  * |---|---|
@@ -125,8 +125,8 @@ export function changeLines(
 }
 
 /**
- * A device is kept when its MTU changes, and that of an encrypted network also when the tunnel's address does: both
- * addresses work for a while, so packets still sent from the old one arrive. Others are recreated.
+ * A device is kept when its MTU changes. An encrypted network's device is also kept when the tunnel address changes:
+ * both addresses work for a while, so packets still sent from the old one arrive. Any other change recreates it.
  */
 export function isVxlanKept(present: string | undefined, wanted: string | undefined): boolean {
   const isTunneled = wanted?.split(' ')[2] === String(encryptedVxlanPort);
@@ -212,7 +212,7 @@ function additions(
   }
 }
 
-/** The task's end first: only the other one is read back. */
+/** Sets the task end first, because only the host end is read back. */
 function mtuLine(link: string, mtu: string): Line {
   const { namespace, device } = taskEndOf(link);
   const text = `ip -netns ${namespace} link set dev ${device} mtu ${mtu} && ip link set dev ${link} mtu ${mtu}`;

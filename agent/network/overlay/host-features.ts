@@ -1,8 +1,8 @@
 /** Host-wide settings that the overlay needs, as shell scripts; idempotent. */
 export const hostFeatures: Readonly<Record<string, string>> = {
   /**
-   * Packets of outside clients arrive through a bridge, so reverse path filtering must be off there. The kernel uses the
-   * stricter of the global and the device setting: the global one is moved to the other devices.
+   * Packets from external clients arrive through a bridge, so reverse path filtering must be off there. The kernel uses the
+   * stricter of the global and the device setting: the global value is copied to the other devices, then cleared.
    */
   sources: `if [ "$(cat /proc/sys/net/ipv4/conf/all/rp_filter)" != 0 ]; then
 for own in /proc/sys/net/ipv4/conf/*/rp_filter; do

@@ -44,7 +44,7 @@ export const isEncrypted = (network: Network): boolean => network.spec?.isEncryp
 export const isOverlay = (network: Network): boolean =>
   network.spec?.driver !== NetworkDriver.BRIDGE;
 
-/** `uplinkMtu`: of the device with the data-path address; undefined = unknown. */
+/** `uplinkMtu`: MTU of the device with the data-path address; undefined = unknown. */
 export function mtuOf(
   network: Network,
   self: NetworkHost | undefined,
@@ -91,7 +91,7 @@ export function networkEntries(
     entries.set(entryKey('bridge', bridge), `${macOf(own.address)} ${mtu}`);
     entries.set(entryKey('vxlan', vxlan), `${vni} ${local} ${port} ${mtu}`);
     entries.set(entryKey('member', vxlan), `${bridge} vxlan`);
-    // First, so that packets of the host itself have this address as their source: the gateway address is shared.
+    // First, so that the host's own packets have this address as their source: the gateway address is shared.
     address(`${own.address}/${v4.prefix}`);
     address(`${v4.gateway}/32`);
     if (v6 !== undefined && own.addressV6 !== '') address(`${own.addressV6}/${v6.prefix}`);

@@ -5,8 +5,8 @@ import type { ChangeLines } from './entries.ts';
 import type { OverlayHost } from './overlay-host.ts';
 import { parseReading, readScript } from './read-back.ts';
 
-/** Length of an error message, characters. */
-const complaintLengthMax = 500;
+/** Maximum length of an error message, in characters. */
+const errorLengthMax = 500;
 
 /**
  * Uses `ip`, `bridge` and `nft` in this network namespace: one script per change. `enter`: a command that runs the
@@ -31,7 +31,7 @@ export function kernelHost(enter: readonly string[] = []): OverlayHost {
       if (script === '') return '';
       const { stdout, stderr } = await shell.run(['sh', '-s'], { stdin: script });
       const output = `${stdout}${stderr}`.trim().replaceAll(/\s*\n\s*/g, '; ');
-      return output.slice(0, complaintLengthMax);
+      return output.slice(0, errorLengthMax);
     },
   };
 }

@@ -5,6 +5,6 @@ import type { HostReading } from './read-back.ts';
 export interface OverlayHost {
   /** Reads the current state. Rejects with RUNTIME_ERROR when a tool fails. */
   read(): Promise<HostReading>;
-  /** Applies every line, even when some fail; resolves to the errors of the tools, empty = none. */
+  /** Applies every line, even when some fail; resolves to the tools' errors, empty = none. */
   apply(lines: ChangeLines): Promise<string>;
 }

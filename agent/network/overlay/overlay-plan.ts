@@ -49,7 +49,7 @@ function removeFrom<K, V>(index: Map<K, Set<V>>, key: K, value: V): void {
 }
 
 /**
- * The wanted state of this host's networks, updated incrementally: the cost of a change does not depend on the size of
+ * The desired state of this host's networks, updated incrementally: the cost of a change does not depend on the size of
  * the network.
  */
 export class OverlayPlan {
@@ -97,7 +97,7 @@ export class OverlayPlan {
     return this.#dirty.size > 0;
   }
 
-  /** Keys whose wanted values have changed since the last call. */
+  /** Keys whose desired values have changed since the last call. */
   takeDirty(): ReadonlySet<string> {
     const dirty = new Set(this.#dirty);
     this.#dirty.clear();
@@ -212,8 +212,8 @@ export class OverlayPlan {
     const index = hostKey(networkId, nodeId);
     if (claim === undefined) slot.claims.delete(claimant);
     else slot.claims.set(claimant, claim);
-    const isOfNode = [...slot.claims.values()].some((one) => one.nodeId === nodeId);
-    if (isOfNode) addTo(this.#byHost, index, slot);
+    const isClaimedByNode = [...slot.claims.values()].some((one) => one.nodeId === nodeId);
+    if (isClaimedByNode) addTo(this.#byHost, index, slot);
     else removeFrom(this.#byHost, index, slot);
     this.#refresh(slot);
   }

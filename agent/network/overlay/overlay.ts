@@ -35,17 +35,17 @@ const readPeriodDefaultMs: Ms = 15_000;
 /** How long a task waits for its networks before it reports why and retries. */
 const attachWaitMs: Ms = 10_000;
 const retry = { baseMs: 250, maxMs: 10_000, jitter: 0.3 } as const;
-/** Consecutive failures after which a change is reported as failed; retries go on. */
+/** Consecutive failures after which a change is reported as failed; retries continue. */
 const triesMax = 5;
 
 interface Waiter {
   readonly done: Deferred<void>;
-  /** Failed passes since then. */
+  /** Failed passes since the caller started waiting. */
   readonly tries: number;
 }
 
 /**
- * Keeps the host's bridges, VXLAN devices, ARP entries and rules in line with the network state. Passes run one at a time
+ * Keeps the host's bridges, VXLAN devices, ARP entries and rules in sync with the network state. Passes run one at a time
  * and apply the changes since the last one. At the start, periodically and after a failure a pass first reads the host and
  * repairs it. Correct entries are never touched, and none is deleted before the managers have sent the network state: a
  * restart of the agent loses no packet.
@@ -58,7 +58,7 @@ export class Overlay implements NetworkConsumer {
   #view: NetworkView | undefined;
   /** The last known state of the host. */
   #known = new Map<string, string>();
-  /** Keys that the current pass changes; those whose wanted values had changed before the last reading. */
+  /** Keys that the current pass changes; `#outdated`: keys whose desired values changed before the host was last read. */
   #inProgress: ReadonlySet<string> = new Set();
   #outdated: ReadonlySet<string> = new Set();
   /** Entries of task links added or removed during the current pass; undefined = removed. */
@@ -78,7 +78,7 @@ export class Overlay implements NetworkConsumer {
   /** Consecutive failed passes. */
   #failures = 0;
   #timer: Timer | undefined;
-  #complaint = '';
+  #lastError = '';
   /** Resolved and replaced after every pass. */
   #settled = deferred<void>();
   readonly #seconds: Histogram;
@@ -133,7 +133,7 @@ export class Overlay implements NetworkConsumer {
       done.reject(new ClusterError('CANCELLED', 'the agent is stopping'));
   }
 
-  /** Resolves once the change is applied. RUNTIME_ERROR after repeated failures; retries go on. */
+  /** Resolves once the change is applied. RUNTIME_ERROR after repeated failures; retries continue. */
   async apply(
     view: NetworkView,
     changes: ViewChanges,
@@ -176,8 +176,8 @@ export class Overlay implements NetworkConsumer {
   }
 
   /** Error of the last change to the host; empty = none. */
-  get complaint(): string {
-    return this.#complaint;
+  get lastError(): string {
+    return this.#lastError;
   }
 
   /** Devices, neighbours, forwarding entries, addresses and rules that this host should have. */
@@ -191,7 +191,7 @@ export class Overlay implements NetworkConsumer {
     this.#run();
   }
 
-  /** Reads the host and returns the differences, also those of changes in progress. RUNTIME_ERROR when a tool fails. */
+  /** Reads the host and returns the differences, including changes in progress. RUNTIME_ERROR when a tool fails. */
   async differences(): Promise<readonly Difference[]> {
     if (this.#view === undefined) return [];
     const wanted = new Map(this.#plan.desired);
@@ -225,10 +225,10 @@ export class Overlay implements NetworkConsumer {
   /** Records a change of a task's link, which is newer than what the current pass reads or writes. */
   #note(key: string, value: string | undefined): void {
     this.#linkChanges.set(key, value);
-    this.#know(key, value);
+    this.#setKnown(key, value);
   }
 
-  #know(key: string, value: string | undefined): void {
+  #setKnown(key: string, value: string | undefined): void {
     if (value === undefined) this.#known.delete(key);
     else this.#known.set(key, value);
   }
@@ -249,7 +249,7 @@ export class Overlay implements NetworkConsumer {
         desired.has(key) && this.#known.get(key) === desired.get(key) && !this.#inProgress.has(key),
     );
     if (isUp) return '';
-    const reason = this.#complaint === '' ? 'it is being set up' : this.#complaint;
+    const reason = this.#lastError === '' ? 'it is being set up' : this.#lastError;
     return `network ${name} is not up on this node: ${reason}`;
   }
 
@@ -301,7 +301,7 @@ export class Overlay implements NetworkConsumer {
     const kept = waiting.map(({ done, tries }) => ({ done, tries: isDone ? tries : tries + 1 }));
     this.#waiting = [...kept.filter(({ tries }) => tries < triesMax), ...this.#waiting];
     for (const { done, tries } of kept)
-      if (tries >= triesMax) done.reject(new ClusterError('RUNTIME_ERROR', this.#complaint));
+      if (tries >= triesMax) done.reject(new ClusterError('RUNTIME_ERROR', this.#lastError));
   }
 
   /** False on failure; the next pass reads the host's state first. */
@@ -322,16 +322,17 @@ export class Overlay implements NetworkConsumer {
       if (isReading && this.#isCurrent) this.#reportRepairs(changed);
       this.#inProgress = new Set(changed);
       const complaint = await host.apply(lines);
-      for (const [key, value] of targets) if (!this.#linkChanges.has(key)) this.#know(key, value);
+      for (const [key, value] of targets)
+        if (!this.#linkChanges.has(key)) this.#setKnown(key, value);
       this.#isCurrent = this.#hasManagerState;
-      this.#complaint = complaint;
+      this.#lastError = complaint;
       this.#needsReading = lines.needsReading || complaint !== '';
       if (complaint !== '') log.warn('some network changes could not be applied', { complaint });
       return complaint === '';
     } catch (error) {
-      this.#complaint = messageOf(error);
+      this.#lastError = messageOf(error);
       this.#needsReading = true;
-      log.warn('applying network changes failed', { err: this.#complaint });
+      log.warn('applying network changes failed', { err: this.#lastError });
       return false;
     } finally {
       this.#inProgress = new Set();
@@ -374,7 +375,7 @@ export class Overlay implements NetworkConsumer {
     this.#plan.setMtus(mtus);
     this.#outdated = this.#plan.takeDirty();
     this.#known = new Map(entries);
-    for (const [key, value] of this.#linkChanges) this.#know(key, value);
+    for (const [key, value] of this.#linkChanges) this.#setKnown(key, value);
     for (const [link, taskId] of this.#plan.tasks)
       if (!this.#known.has(entryKey('member', link))) this.#repairTask(taskId);
     // Rules of an earlier version may look the same, so a new agent always loads its own.
@@ -386,7 +387,7 @@ export class Overlay implements NetworkConsumer {
 
   #reportRepairs(changed: readonly string[]): void {
     const { desired } = this.#plan;
-    // Entries that are not wanted, such as those of a link being deleted, are not repairs.
+    // Removing unwanted entries, such as those of a link being deleted, does not count as a repair.
     const repaired = changed.filter((key) => desired.has(key) && !this.#outdated.has(key));
     if (repaired.length === 0) return;
     this.#repaired.inc({}, repaired.length);

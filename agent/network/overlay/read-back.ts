@@ -7,14 +7,14 @@ import { bridgePrefix, taskLinkPrefix, vxlanPrefix } from './names.ts';
 import { quoted, ruleCount } from './rules.ts';
 
 /** Printed instead of a listing that was interrupted every time. */
-const tornMark = '::torn';
+const interruptedMark = '::torn';
 /** Attempts to get a complete listing, and the pause between them in seconds. */
 const listingsMax = 8;
 const pauseSeconds = 0.05;
 
 /**
- * `ip` lists devices in portions. When devices come or go in between, others may be missing: it reports that on standard
- * error with exit code 0. Any other message makes the parser fail.
+ * `ip` lists devices in chunks. When devices appear or disappear in between, others may be missing: it reports that
+ * on standard error with exit code 0. Any other message makes the parser fail.
  */
 const whole = `whole() {
   n=0
@@ -22,7 +22,7 @@ const whole = `whole() {
     out=$("$@" 2>&1)
     case $out in *'Dump was interrupted'*) ;; *) break ;; esac
     n=$((n + 1))
-    if [ $n -ge ${listingsMax} ]; then out='${tornMark}'; break; fi
+    if [ $n -ge ${listingsMax} ]; then out='${interruptedMark}'; break; fi
     sleep ${pauseSeconds}
   done
   printf '%s\\n' "$out"
@@ -102,7 +102,7 @@ type Link = v.InferOutput<typeof linkSchema>;
 /** Throws on unexpected output, or when a listing was interrupted every time. */
 export function parseReading(stdout: string): HostReading {
   const parts = partsOf(stdout);
-  if (parts.some((part) => part.trim() === tornMark))
+  if (parts.some((part) => part.trim() === interruptedMark))
     throw new Error('devices kept changing while they were listed');
   const json = <T>(i: number, schema: v.BaseSchema<unknown, T, v.BaseIssue<unknown>>): T[] =>
     v.parse(v.array(schema), JSON.parse(parts[i]?.trim() || '[]'));

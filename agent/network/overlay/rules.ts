@@ -8,7 +8,7 @@ import { encryptedVxlanPort, tunnelPrefix } from '../wireguard/tunnel-address.ts
 export const tableName = 'inet tessera_overlay';
 
 /**
- * - `bridges`: of all networks on this host.
+ * - `bridges`: the bridges of all networks on this host.
  * - `within`: pairs of the same bridge, for traffic within a network, direct or by a virtual address.
  * - `outward`: bridges whose tasks may connect to the outside.
  * - `resolvers`, `resolvers6`: addresses of the name server for tasks.
@@ -108,7 +108,7 @@ const isRule = (line: string): boolean => !line.startsWith('type ');
 /** Number of rules, to detect deleted ones. */
 export const ruleCount = Object.values(chains).flat().filter(isRule).length;
 
-/** Replaces the existing table by one without elements. */
+/** Replaces the existing table with one that has no elements. */
 export function tableText(): string {
   const sets = Object.entries(setTypes).map(([name, type]) => `  set ${name} { type ${type}; }`);
   const bodies = Object.entries(chains).map(

@@ -10,12 +10,12 @@ import { isOverlay, mtuOf, rangesOf } from './network-plan.ts';
 /** The link of a task to one network. Stored on disk: see `bridge/state-io.ts`. */
 export interface TaskLink {
   readonly networkId: string;
-  /** Name of the host's end. */
+  /** Name of the host end of the veth pair. */
   readonly link: string;
   readonly bridge: string;
   /** The VXLAN device of the network; empty = none, or written by a version that did not store it. */
   readonly wire: string;
-  /** Name of the task's end: `eth0`, `eth1`, ... in the order of Task.networks. */
+  /** Name of the task end: `eth0`, `eth1`, ... in the order of Task.networks. */
   readonly device: string;
   readonly mtu: number;
   readonly address: string;
@@ -26,7 +26,7 @@ export interface TaskLink {
   readonly addressV6: string;
   readonly subnetV6: string;
   readonly gatewayV6: string;
-  /** It has the task's default route. */
+  /** Whether this link has the task's default route. */
   readonly isDefault: boolean;
 }
 
@@ -46,14 +46,15 @@ export function taskLinks(
       `a task can join at most ${networksPerTaskMax} networks, this one has ${addresses.length}`,
     );
   const networks = addresses.map(({ networkId }) => view.networks.get(networkId));
-  const isOut = networks.map((network) => network?.spec?.isInternal !== true);
-  const isUsers = networks.map((network) => network?.isIngress !== true);
+  const isExternal = networks.map((network) => network?.spec?.isInternal !== true);
+  const isUserDefined = networks.map((network) => network?.isIngress !== true);
   // Preferably the ingress network: clients of published ports are outside, and a UDP reply has the address of the default
   // route unless the task binds another one. With internal networks only there is no default route.
-  const canLeave = !isUsers.includes(true) || isOut.some((out, i) => out && isUsers[i] === true);
-  const ingress = isUsers.indexOf(false);
-  const first = isOut.indexOf(true);
-  const chosen = !canLeave ? -1 : ingress >= 0 && isOut[ingress] === true ? ingress : first;
+  const hasEgress =
+    !isUserDefined.includes(true) || isExternal.some((out, i) => out && isUserDefined[i] === true);
+  const ingress = isUserDefined.indexOf(false);
+  const first = isExternal.indexOf(true);
+  const chosen = !hasEgress ? -1 : ingress >= 0 && isExternal[ingress] === true ? ingress : first;
   return addresses.flatMap(({ networkId, address, addressV6 }, i) => {
     const network = networks[i];
     if (network === undefined) return [];
@@ -103,7 +104,7 @@ const tableFirst = 100;
  * ARP retransmit time, ms. The node itself answers, but a request may come a moment before it has the entry; the kernel's
  * default of a second would delay the first connection.
  */
-const askAgainMs = 100;
+const retransmitMs = 100;
 
 const lengthOf = (cidr: string): string => cidr.split('/')[1] ?? '';
 
@@ -120,8 +121,8 @@ export function insideLinkLines(links: readonly TaskLink[]): readonly string[] {
       `address add ${address}/${lengthOf(subnet)} dev ${device}`,
       ...(hasV6 ? [`address add ${addressV6}/${lengthOf(subnetV6)} dev ${device} nodad`] : []),
       `link set dev ${device} up`,
-      `ntable change name arp_cache dev ${device} retrans ${askAgainMs}`,
-      ...(hasV6 ? [`ntable change name ndisc_cache dev ${device} retrans ${askAgainMs}`] : []),
+      `ntable change name arp_cache dev ${device} retrans ${retransmitMs}`,
+      ...(hasV6 ? [`ntable change name ndisc_cache dev ${device} retrans ${retransmitMs}`] : []),
       ...(link.isDefault ? [`route add default via ${gateway} dev ${device}`] : []),
       ...(link.isDefault && hasV6 ? [`route add default via ${gatewayV6} dev ${device}`] : []),
       ...(links.length < 2

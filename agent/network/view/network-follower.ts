@@ -41,7 +41,7 @@ export class NetworkFollower {
   readonly #order = new MessageOrder<NetworkChanges>();
   readonly #saver: StateSaver<NetworkState>;
   readonly #settling: Settling;
-  /** Number of the session, so that messages of an older one are not acknowledged in this one. */
+  /** Session counter, so that messages from an older session are not acknowledged in this one. */
   #generation = 0;
   /** Sequence numbers of the latest message that all consumers have applied, and of the latest acknowledged one. */
   #applied = 0;

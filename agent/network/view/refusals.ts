@@ -3,9 +3,9 @@ import type { Network, NetworkChanges } from '#proto';
 import type { LiveNetworkView } from './view.ts';
 
 /**
- * Removes networks whose subnet contains an address of this host, and everything on them: with the gateway's address the
- * host would answer for a machine of its LAN. The managers avoid this for the nodes they know when they choose the subnet.
- * Networks that are in the view already stay. Updates `view.refusals`.
+ * Removes networks whose subnet contains one of this host's addresses, and everything on them: by taking the gateway
+ * address, the host would answer for another machine on its LAN. When managers choose a subnet, they avoid this for the
+ * nodes they know. Networks already in the view are kept. Updates `view.refusals`.
  */
 export function withoutRefused(
   message: NetworkChanges,
@@ -15,9 +15,9 @@ export function withoutRefused(
   const { refusals } = view;
   if (message.isFull) refusals.clear();
   for (const id of message.removedNetworkIds) refusals.delete(id);
-  const news = message.networks.filter(({ id }) => !view.networks.has(id));
-  const addresses = news.length === 0 ? [] : hostAddresses();
-  for (const network of news) {
+  const newNetworks = message.networks.filter(({ id }) => !view.networks.has(id));
+  const addresses = newNetworks.length === 0 ? [] : hostAddresses();
+  for (const network of newNetworks) {
     const refusal = refusalOf(network, addresses);
     if (refusal !== undefined) refusals.set(network.id, refusal);
   }

@@ -4,8 +4,8 @@ import type { Clock, Ms, Timer } from '#lib';
 export const settleMaxMs: Ms = 5_000;
 
 /**
- * Tracks whether this host's routing is up to date. It is not from the start of a session until the first network state of
- * that session is applied: before that, the rules miss all changes made while the node was disconnected.
+ * Tracks whether this host's routing is up to date. It is stale from the start of a session until that session's first
+ * network state is applied, because the rules lack all changes made while the node was disconnected.
  */
 export class Settling {
   readonly #clock: Clock;

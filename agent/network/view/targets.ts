@@ -10,7 +10,7 @@ const protocolNames: Readonly<Record<number, string>> = {
 
 /**
  * Target ports of the task that are published, as `80/tcp`, without duplicates: those with mode=host, and those that its
- * service publishes on every node, as far as the view has them.
+ * service publishes on every node, if the view has them.
  */
 export function targetsOfTask(view: NetworkView, task: Task): readonly string[] {
   const ports: PortConfig[] = [...task.ports];

@@ -69,8 +69,8 @@ export function parseSlot(stdout: string): SlotReading {
 }
 
 /**
- * For `ip -6 -batch`: packets from the tunnel's address leave through the tunnel or are dropped. Without lines for what
- * exists already. `reading`: undefined for a new device.
+ * For `ip -6 -batch`: packets from the tunnel's address leave through the tunnel or are dropped. Skips whatever already
+ * exists. `reading`: undefined for a new device.
  */
 export function slotLines(
   slot: Slot,

@@ -13,8 +13,8 @@ export const isEncrypted = (view: NetworkView, networkId: string): boolean =>
   view.networks.get(networkId)?.spec?.isEncrypted === true;
 
 /**
- * All keys of the other nodes on this node's encrypted networks. If two nodes claim the same key, it belongs to the lower
- * id, so that it does not alternate.
+ * All keys of the other nodes on this node's encrypted networks. If two nodes claim the same key, the lower node id gets
+ * it, so that ownership does not flap.
  */
 export function peersOf(view: NetworkView, nodeId: string): Peers {
   const owners = new Map<string, NetworkHost>();
@@ -36,8 +36,8 @@ export function peersOf(view: NetworkView, nodeId: string): Peers {
 }
 
 /**
- * A new peer with a keepalive is sent a packet at once, which begins a handshake. If the peer began one earlier, it was
- * ignored here, and the peer repeats it only after 5 s. This is the longest interval, 18 h: idle tunnels stay idle.
+ * A keepalive makes WireGuard send a new peer a packet immediately, which starts a handshake. An earlier handshake from
+ * the peer was ignored here, and the peer retries only after 5 s. The longest interval, 18 h, keeps idle tunnels idle.
  */
 const keepaliveSeconds = 65_535;
 
@@ -54,8 +54,8 @@ export interface PeerChanges {
 }
 
 export function peerChanges(wanted: Peers, present: Peers): PeerChanges {
-  const news = [...wanted].filter(([key, value]) => present.get(key) !== value);
-  const added = news.map(([key, value]) => {
+  const changed = [...wanted].filter(([key, value]) => present.get(key) !== value);
+  const added = changed.map(([key, value]) => {
     const [addresses = '', endpoint = ''] = value.split(' ');
     return `[Peer]
 PublicKey = ${key}

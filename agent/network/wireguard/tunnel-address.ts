@@ -25,7 +25,7 @@ const networkPrefix = tunnelNetwork.slice(0, -'::/64'.length);
 const wireGuardHeaderBytes = 60;
 const wireGuardHeaderBytesV6 = 80;
 
-/** MTU of a tunnel. `uplinkMtu`: of the device with the data-path address. */
+/** MTU of a tunnel. `uplinkMtu`: MTU of the device with the data-path address. */
 export function tunnelMtu(uplinkMtu: number, dataPathAddress: string): number {
   const isV6 = dataPathAddress.includes(':');
   return uplinkMtu - (isV6 ? wireGuardHeaderBytesV6 : wireGuardHeaderBytes);

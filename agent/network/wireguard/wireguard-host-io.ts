@@ -7,7 +7,7 @@ import type { WireGuardHost } from './wireguard-host.ts';
 
 /** Peers removed by one command, because the length of arguments is limited. */
 const removedMax = 200;
-const complaintLengthMax = 300;
+const errorLengthMax = 300;
 
 /**
  * Moves wireguard-go into its own cgroup, so that systemd does not kill it with the rest of the unit.
@@ -67,7 +67,7 @@ const readable = (text: string): string =>
     .replaceAll(/[A-Za-z0-9+/]{42,}=*/g, '(key)')
     .trim()
     .replaceAll(/\s*\n\s*/g, '; ')
-    .slice(0, complaintLengthMax);
+    .slice(0, errorLengthMax);
 
 /** WireGuard in this network namespace. */
 export function kernelWireGuard(): WireGuardHost {

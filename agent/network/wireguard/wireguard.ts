@@ -37,7 +37,7 @@ const retry = { baseMs: 500, maxMs: 15_000, jitter: 0.3 } as const;
 
 /**
  * Manages this host's tunnels: one WireGuard device whose peers are all nodes on its encrypted networks, and a second one
- * during key rotation. Keeps peers in line with the network state, restores lost devices and rotates the key.
+ * during key rotation. Keeps peers in sync with the network state, restores lost devices and rotates the key.
  */
 export class WireGuard implements NetworkConsumer, Tunnel {
   readonly name = 'wireguard';
@@ -59,7 +59,7 @@ export class WireGuard implements NetworkConsumer, Tunnel {
   #watch: Timer | undefined;
   #failures = 0;
   /** Error of the last attempt; each is logged once. */
-  #complaint = '';
+  #lastError = '';
   #publishedSinceMs: Ms | undefined;
   #peerCount = 0;
   readonly #recreated: Counter;
@@ -82,7 +82,7 @@ export class WireGuard implements NetworkConsumer, Tunnel {
     );
     this.#rotated = metrics.counter(
       'tessera_wireguard_rotations_total',
-      'Rotations of the key of this node.',
+      "Rotations of this node's WireGuard key.",
     );
   }
 
@@ -164,15 +164,15 @@ export class WireGuard implements NetworkConsumer, Tunnel {
       try {
         await this.#step();
         this.#failures = 0;
-        this.#complaint = '';
+        this.#lastError = '';
         isDone = true;
       } catch (error) {
         isDone = false;
         this.#failures++;
         const complaint = messageOf(error);
-        if (complaint !== this.#complaint)
+        if (complaint !== this.#lastError)
           log.warn('setting up the WireGuard tunnels failed', { complaint });
-        this.#complaint = complaint;
+        this.#lastError = complaint;
       }
     }
     if (this.#isStopped) return;

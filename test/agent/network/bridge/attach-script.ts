@@ -34,7 +34,7 @@ test('a failed line on the host fails its task only', (t) => {
   );
 });
 
-test('a failure inside a namespace fails its task, with the message of ip', (t) => {
+test('a failure inside a namespace fails its task, with the error from ip', (t) => {
   const out =
     '::done host 0\nRTNETLINK answers: File exists\nCommand failed -:2\n::done 0 1\n::done 1 0\n';
   t.deepEqual(

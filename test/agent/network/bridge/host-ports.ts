@@ -12,7 +12,7 @@ for (const protocol of [Protocol.TCP, Protocol.UDP])
     const use = (hostIp: string) => portUse(PortConfig.create({ protocol, publishedPort, hostIp }));
     for (const hostIp of ['', '0.0.0.0', '::', '127.0.0.1'])
       t.is(await use(hostIp), 'free', hostIp);
-    // For documentation (RFC 5737, RFC 3849).
+    // Addresses reserved for documentation (RFC 5737, RFC 3849).
     for (const hostIp of ['192.0.2.1', '2001:db8::1']) t.is(await use(hostIp), 'absent');
     if (protocol === Protocol.TCP) {
       const server = createServer().listen(publishedPort, '127.0.0.1');

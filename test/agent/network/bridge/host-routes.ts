@@ -40,7 +40,7 @@ test('empty output means no routes, and their number is limited', (t) => {
   t.is(routesOf(text(...many)).length, routesMax);
 });
 
-test('listings of the kernel are compared without counters', (t) => {
+test('kernel route listings are compared without counters', (t) => {
   const listing = (references: string, device: string): string =>
     [
       'eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0',

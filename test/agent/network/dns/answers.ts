@@ -59,7 +59,7 @@ class World {
     this.table.apply(this.view.apply(NetworkChanges.create(changes)));
   }
 
-  /** The answer; the kind of decision when there is none. */
+  /** The answer, or the decision kind when there is no answer. */
   ask(name: string, type = 'A', asked: Asked = {}, source = '10.0.0.9'): Read | string {
     const decision = decide(ask(name, type, asked), source, true, this.table);
     return decision.kind === 'answer' ? read(decision.message) : decision.kind;
@@ -196,7 +196,7 @@ test('no name resolves to a task that has stopped serving', (t) => {
   t.deepEqual(world.records('tasks.db'), []);
 });
 
-test('while no task is healthy, their names resolve to all that have started', (t) => {
+test('while no task is healthy, task names resolve to all started tasks', (t) => {
   const unhealthy = { serviceId: 'db', isServing: false, isStarted: true };
   const db = [1, 2, 3].map((slot) =>
     task('front', `d${slot}`, `10.0.0.2${slot}`, { ...unhealthy, slot, isStarted: slot < 3 }),
@@ -216,7 +216,7 @@ test('while no task is healthy, their names resolve to all that have started', (
   t.deepEqual(world.records('1.db'), ['A 10.0.0.21'], 'until its successor is healthy');
 });
 
-test('a server that starts finds itself by its name, and by that of its slot', (t) => {
+test('a starting task resolves its service name and its slot name to itself', (t) => {
   const mine = { serviceId: 'db', nodeId: 'n1', slot: 1, isServing: false };
   const world = new World({
     networks: [aNetwork('front', '10.0.0.1')],
@@ -310,7 +310,7 @@ test('an answer that is too large for UDP is truncated and marked', (t) => {
   t.false(byTcp.isTruncated);
 });
 
-test('invalid questions get the matching error code', (t) => {
+test('invalid queries get the matching error code', (t) => {
   const world = front();
   t.like(world.ask('web', 'A', { flags: 0x2000 }), { code: 4 });
   t.like(world.ask('web', 'A', { class: 3 }), { code: 5, question: 'web' });

@@ -10,7 +10,7 @@ import { freePort } from '#test/_support/free-port';
 const codes = { works: 0, fails: 2, 'has no such name': 3, 'does not know how': 4, refuses: 5 };
 type Manner = keyof typeof codes | 'is silent';
 
-/** Starts servers on 127.0.0.2 and up, all on the same port, and counts their questions. */
+/** Starts servers on 127.0.0.2 and up, all on the same port, and counts their queries. */
 async function serversThat(t: ExecutionContext, ...manners: readonly Manner[]) {
   const port = await freePort();
   const addresses = manners.map((_, at) => `127.0.0.${at + 2}`);
@@ -49,7 +49,7 @@ test('NXDOMAIN is a valid answer', async (t) => {
   t.deepEqual(asked, [1, 0]);
 });
 
-test('when all name servers refuse, the refusal is returned at once', async (t) => {
+test('when all name servers refuse, the refusal is returned immediately', async (t) => {
   const { answer, asked } = await serversThat(t, 'refuses', 'fails');
   t.is(await answer(), codes.refuses);
   t.deepEqual(asked, [1, 1]);
@@ -61,7 +61,7 @@ test('an unresponsive server is asked again before a refusal is returned', async
   t.deepEqual(asked, [1, 2]);
 });
 
-test('a name server without a route does not end the daemon', async (t) => {
+test('a name server without a route does not crash the daemon', async (t) => {
   // No interface has this name, so the kernel refuses to connect.
   const forwarder = new Forwarder({ tryMs: 10_000 });
   const asked = forwarder.ask(ask('example.com', 'A'), ['fe80::1%absent0'], true, 'me');

@@ -40,7 +40,7 @@ interface Outside {
   isSilent: boolean;
 }
 
-/** Answers every question with NXDOMAIN, by UDP and TCP, on 127.0.0.1. */
+/** Answers every query with NXDOMAIN, by UDP and TCP, on 127.0.0.1. */
 async function outside(t: ExecutionContext): Promise<Outside> {
   const udp = createSocket('udp4');
   const tcp = createServer();
@@ -100,7 +100,7 @@ const network = (gateway: string): Network =>
     allocation: NetworkAllocation.create({ subnets: [SubnetConfig.create({ gateway })] }),
   });
 
-/** A task with the address 127.0.0.1, from which the tests send their questions. */
+/** A task with the address 127.0.0.1, from which the tests send their queries. */
 const full = (gateway: string): NetworkChanges =>
   NetworkChanges.create({
     isFull: true,
@@ -202,7 +202,7 @@ test('other names are forwarded to the name servers of the host, over the same p
   );
 });
 
-test('questions of a task with its own name servers are forwarded to those', async (t) => {
+test('queries from a task with custom name servers are forwarded to those servers', async (t) => {
   const upstream = await outside(t);
   const { port, own } = await running(t, upstream.port, { tryMs: 100 });
   own.push('127.0.0.9');
@@ -220,7 +220,7 @@ test('an unresponsive server is asked twice, then the client gets an error', asy
   t.is(upstream.seen.length, 2);
 });
 
-test('concurrent questions per task are limited', async (t) => {
+test('concurrent queries per task are limited', async (t) => {
   const upstream = await outside(t);
   upstream.isSilent = true;
   const forwarder = new Forwarder({ port: upstream.port, tryMs: 200 });
@@ -249,7 +249,7 @@ test('connections per client are limited', async (t) => {
   await poll('there is room again', async () => (await answers()).length === 1);
 });
 
-test('the name server listens on an address while it exists and its network does', async (t) => {
+test('the name server listens on an address while both the address and its network exist', async (t) => {
   const { server, view } = await running(t, await freePort(), { gateway: '192.0.2.1' });
   t.deepEqual(server.listening, []);
   const next = NetworkChanges.create({ networks: [network('127.0.0.3')] });
@@ -283,7 +283,7 @@ test('an address in use by another program is taken over once it is free', async
   await poll('it listens', () => server.listening[0]?.address === '127.0.0.4');
 });
 
-test('saved state is used after a delay, state from the managers at once', async (t) => {
+test('saved state is used after a delay, state from the managers immediately', async (t) => {
   const clock = new VirtualClock();
   const basics = {
     nodeId: 'n1',

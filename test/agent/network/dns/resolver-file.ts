@@ -14,7 +14,7 @@ test('a task on a network uses its gateway as name server, with ndots:0', (t) =>
   );
 });
 
-test('custom servers of such a task are used by the node; search domains and options go to the task', (t) => {
+test('custom name servers are used by the node only; search domains and options go to the task', (t) => {
   const dns = DnsConfig.create({
     nameservers: ['192.0.2.9'],
     search: ['a.example', 'b.example'],

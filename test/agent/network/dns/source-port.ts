@@ -1,4 +1,4 @@
-/** Packets that only the kernel can make, in a network namespace of their own. */
+/** Packets that only the kernel can create, in a separate network namespace. */
 import { spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { runsInOwnNamespaces } from '#test/_support/own-namespaces';
 import { poll } from '#test/_support/poll';
 
 if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' }))
-  test('a question from port 0 is ignored', async (t) => {
+  test('a query from port 0 is ignored', async (t) => {
     const rules = `table ip t {
       chain c {
         type filter hook output priority 300;

@@ -55,7 +55,7 @@ const socketLine =
   'udp UNCONN 0 0 0.0.0.0:4790 0.0.0.0:*\n' +
   'tcp LISTEN 0 1 [::]:8080 [::]:* users:(("nginx",pid=5,fd=1),("nginx",pid=6,fd=1))\n';
 
-test('sockets are parsed from the output of ss; those of the kernel have no owner', (t) => {
+test('sockets are parsed from the output of ss; kernel sockets have no owner', (t) => {
   t.deepEqual(parseSockets(socketLine), [
     { protocol: 'udp', port: 4_789, owner: 'socat (pid 77)' },
     { protocol: 'udp', port: 4_790, owner: '' },
@@ -136,7 +136,7 @@ test('external name servers: none configured, some or all unresponsive', (t) => 
   t.regex(resolverProblems([], [])[0]?.evidence ?? '', /contains no name server/);
 });
 
-test('only services with a unique name are asked for, and the expected answers come from the view', (t) => {
+test('only services with a unique name are queried, and the expected answers come from the view', (t) => {
   const service = (serviceId: string, more: Partial<NetworkService> = {}) =>
     NetworkService.create({ networkId: 'front', serviceId, name: serviceId, ...more });
   const view = viewOf({
@@ -200,7 +200,7 @@ test('with too many targets every network gets a share, and together they cover 
   t.is(met.size, 20);
 });
 
-test('an address that the node no longer has is named, with the command for a new one', (t) => {
+test('an address that the node no longer has is reported, with the command to update it', (t) => {
   const own = new Map([['192.0.2.7', 'eth0']]);
   t.deepEqual(addressProblems('192.0.2.7', own), []);
   t.deepEqual(addressProblems('', own), [], 'on no overlay network');

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { ChainEvents } from '#agent/network/firewall/chain-events';
 
-test('changes of other firewalls are detected regardless of chunk boundaries', (t) => {
+test('changes to other firewalls are detected regardless of chunk boundaries', (t) => {
   const line = 'add chain inet firewalld filter_FORWARD\n';
   for (let at = 0; at <= line.length; at++) {
     const events = new ChainEvents();
@@ -17,7 +17,7 @@ test('events missed by nft count as a change', (t) => {
   t.true(new ChainEvents().read('# ERROR: We lost some netlink events!\n'));
 });
 
-test('changes of our own chains are ignored, except for deleted user chains', (t) => {
+test('changes to our own chains are ignored, except for deleted user chains', (t) => {
   const events = new ChainEvents();
   t.false(events.read('add chain inet tessera_mesh backends\n'));
   t.true(events.read('delete chain inet tessera_user published\n'));

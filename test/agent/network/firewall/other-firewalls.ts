@@ -72,7 +72,7 @@ function world(t: { teardown: (end: () => Promise<void>) => void }) {
   return { clock, state, firewalls };
 }
 
-test('a firewall that starts later is detected quickly by its changes', async (t) => {
+test('a firewall that starts later is detected quickly through change events', async (t) => {
   const { clock, state, firewalls } = world(t);
   await firewalls.start();
   t.deepEqual(state.changes, []);
@@ -123,7 +123,7 @@ test('a table that cannot be changed is logged once and tried again', async (t) 
   state.refusal = 'Operation not permitted';
   await firewalls.start();
   await clock.advance(60_000);
-  t.deepEqual(state.logged, ['another firewall may drop packets of tasks']);
+  t.deepEqual(state.logged, ['another firewall may drop task traffic']);
   state.refusal = '';
   await clock.advance(15_000);
   t.is(state.changes.length, 1);
@@ -210,7 +210,7 @@ test('the rules are kept when the daemon stops, and removed when the node leaves
   t.regex(state.changes.join(), /^-X TESSERA-FORWARD$/m);
 });
 
-test('user chains are created at the start and restored after a flush', async (t) => {
+test('user chains are created at startup and restored after a flush', async (t) => {
   const { clock, state, firewalls } = world(t);
   state.hasUserChains = false;
   await firewalls.start();

@@ -1,4 +1,4 @@
-/** Deletes conntrack entries of removed tasks, in a network namespace of the test's own. */
+/** Deletes conntrack entries of removed tasks, in a separate network namespace. */
 import test from 'ava';
 import { writeFile } from 'node:fs/promises';
 import { nftHost } from '#agent/network/load-balancer/index';

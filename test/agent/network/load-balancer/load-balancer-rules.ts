@@ -156,7 +156,7 @@ test('a virtual address forwards to the serving tasks on all nodes', (t) => {
     'fd10:0:0:1::23',
   ]);
   t.deepEqual(world.map('gateways4'), { '10.0.1.1': '' });
-  // Only its own task can connect to itself here; only other nodes forward to it.
+  // `selves` lists only the local task, and `origins` only the other nodes.
   t.deepEqual(world.map('selves4'), { '10.0.1.21 . 10.0.1.21': '' });
   t.deepEqual(world.map('origins'), { '02:42:0a:00:01:ca': String(0x0a0001ca) });
   t.deepEqual(world.map('origin_links'), { [String(0x0a0001ca)]: '02:42:0a:00:01:ca' });
@@ -175,7 +175,7 @@ test('a draining task gets no new connections, and only a few elements change', 
   t.deepEqual(world.map('selves4'), {});
 });
 
-test('connections to a task that stays on its lost node are ended, unless the node comes back', (t) => {
+test('connections to a task that stays on its lost node are dropped, unless the node comes back', (t) => {
   const world = small();
   const lost = endpoint(1, 0, 1, { isServing: false, isLost: true });
   const { releasedAddresses } = world.rules;
@@ -219,7 +219,7 @@ test('a published port forwards to the target port, on one or all addresses of t
   t.deepEqual(world.backends('port4', '17 . 53'), []);
   t.deepEqual(world.backends('port4', '132 . 9'), []);
   t.is(world.backends('port6', '132 . 9').length, 3);
-  // A process of the host keeps its port.
+  // A host process keeps its port.
   world.rules.setHostOwnedPorts(new Set(['6 . 8080']), new Set(['17 . 53']));
   world.flush();
   t.deepEqual(world.backends('port4', '6 . 8080'), []);

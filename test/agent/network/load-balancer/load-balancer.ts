@@ -66,7 +66,7 @@ async function settled(clock: VirtualClock, promise: Promise<void>): Promise<voi
 }
 const route = (host: FakeLoadBalancerHost) => host.table?.elements.get('vip4')?.get('10.0.1.2');
 
-test('the first change is written at once, the following ones are batched', async (t) => {
+test('the first change is written immediately, later ones are batched', async (t) => {
   const { clock, host, instance } = world();
   await settled(
     clock,
@@ -175,7 +175,7 @@ test('a restarted agent keeps the existing table until the managers send state, 
   }
 });
 
-test('a restarted agent without saved state applies the first state from the managers at once', async (t) => {
+test('a restarted agent without saved state applies the first state from the managers immediately', async (t) => {
   const { clock, host, instance } = world();
   const all = { isFull: true, services: [service()], endpoints: [task(1)] };
   await settled(clock, instance.update(all));
@@ -188,7 +188,7 @@ test('a restarted agent without saved state applies the first state from the man
   next.loadBalancer.close();
 });
 
-test('UDP flows of a removed task are deleted at once, TCP connections after 2.5 s; without networks the table is deleted', async (t) => {
+test('UDP flows of a removed task are deleted immediately, TCP connections after 2.5 s; without networks the table is deleted', async (t) => {
   const { clock, host, instance } = world();
   await settled(
     clock,
@@ -305,7 +305,7 @@ test('a port in use by a process is published once it is free; a process that st
   t.deepEqual(published(), ['6 . 80', '6 . 22']);
   t.deepEqual([...instance.loadBalancer.conflicts.shadowed], ['6 . 80']);
   instance.loadBalancer.close();
-  // The next run keeps it, and the port that was published over a process.
+  // The next run keeps both ports published, including the one that shadows a process.
   const next = new Instance(clock, host);
   void next.update({ isFull: true, services: [service({ ports })], endpoints: [task(1)] });
   await settled(clock, next.update({ endpoints: [task(2)] }));
@@ -334,7 +334,7 @@ test('a process keeps its port while the sockets of the host cannot be listed', 
   instance.loadBalancer.close();
 });
 
-test('a port that a service has given up belongs to the process that takes it', async (t) => {
+test('a port that a service no longer publishes belongs to the process that takes it', async (t) => {
   const { clock, host, instance, update } = world();
   const ports = [80, 81].map((port) => PortConfig.create({ publishedPort: port, targetPort: 80 }));
   await update({ isFull: true, services: [service({ ports })], endpoints: [task(1)] });

@@ -1,4 +1,4 @@
-/** A long-lived `nft -i`, in a network namespace of the test's own. */
+/** A long-lived `nft -i`, in a separate network namespace. */
 import test from 'ava';
 import { readdirSync, readFileSync } from 'node:fs';
 import { asLine, formatErrors, NftSession } from '#agent/network/load-balancer/nft-session-io';
@@ -111,7 +111,7 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
     t.not(nftProcesses().at(-1), before.at(-1));
   });
 
-  test.serial('an nft that is slow to begin is tried again later', async (t) => {
+  test.serial('an nft that is slow to start is retried later', async (t) => {
     const reasons: string[] = [];
     const isFirst = '[ -e /run/begun ] || { touch /run/begun; exec sleep 60; }; exec "$@"';
     const onUnusable = (reason: string) => reasons.push(reason);

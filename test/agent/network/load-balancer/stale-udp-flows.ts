@@ -1,4 +1,4 @@
-/** Which UDP flows are deleted when a port gets its first backend, by the output of conntrack. */
+/** Which UDP flows are deleted when a port gets its first backend, based on conntrack output. */
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

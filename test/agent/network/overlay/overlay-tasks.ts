@@ -30,7 +30,7 @@ test('a removed network keeps its devices while a local task uses it', async (t)
   await overlay.stop();
 });
 
-test('a link that is created while the host is being read works at once and is not repaired', async (t) => {
+test('a link that is created while the host is being read works immediately and is not repaired', async (t) => {
   const { clock, model, open, view } = world();
   const overlay = open();
   const lost: string[] = [];

@@ -82,7 +82,7 @@ function message(one: ChangeOf): NetworkChanges {
   }
 }
 
-/** The state wanted by a plan that only saw the final view. */
+/** The desired state of a plan that only saw the final view. */
 function wanted(view: LiveNetworkView): ReadonlyMap<string, string> {
   const plan = new OverlayPlan('self', String(ruleCount));
   const all = NetworkChanges.create({
@@ -152,7 +152,7 @@ test('the next check repairs any damage, and only that', async (t) => {
   );
 });
 
-test('a changed MTU of the uplink is applied, and not reported as the work of another program', async (t) => {
+test('an uplink MTU change is applied, and not reported as a modification by another program', async (t) => {
   const { clock, model, open, view } = world();
   const warnings: string[] = [];
   const overlay = open({ ...silentLogger, warn: (text) => warnings.push(text) });

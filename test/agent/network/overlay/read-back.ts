@@ -15,7 +15,7 @@ const bridge = {
   linkinfo: { info_kind: 'bridge', info_data: { nf_call_iptables: 1, nf_call_ip6tables: 1 } },
 };
 
-/** Every listing of `ip` and `bridge` is interrupted this many times. Resolves to the reading. */
+/** Every listing of `ip` and `bridge` is interrupted this many times. Resolves to the parsed host state. */
 async function read(t: ExecutionContext, tornTimes: number) {
   const tools = await mkdtemp(join(tmpdir(), 'tessera-tools-'));
   t.teardown(() => rm(tools, { recursive: true }));

@@ -119,7 +119,7 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
     await start();
     const ports = [PortConfig.create({ publishedPort: 8_081, targetPort: 80 })];
     const task = await networks.attach(request({ ports }), signal);
-    // Ends the shell that runs it, as a lack of memory does.
+    // A fake `ip` that kills its parent shell, like the OOM killer would.
     sh(`mount -t tmpfs tmpfs /usr/local/sbin
       printf '#!/bin/sh\\nkill -9 $PPID\\n' >/usr/local/sbin/ip
       chmod +x /usr/local/sbin/ip`);

@@ -409,7 +409,7 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
   });
 
   test.serial(
-    'a moved task is reachable at once, and a removed one leaves nothing behind',
+    'a moved task is reachable immediately, and a removed one leaves nothing behind',
     async (t) => {
       const a = await run(one(), [blue], 61);
       const b = await run(two(), [blue], 62);

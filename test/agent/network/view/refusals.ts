@@ -33,7 +33,7 @@ function world(...addresses: readonly string[]) {
   return { view, take, shown };
 }
 
-test('a network that contains an address of the host is refused with all that is on it', (t) => {
+test('a network that contains a host address is refused, along with everything on it', (t) => {
   const { view, take, shown } = world('192.168.0.5', '10.0.3.5');
   const on = (networkId: string) => ({
     hosts: [NetworkHost.create({ networkId, nodeId: 'h' })],
@@ -58,7 +58,7 @@ test('a network that contains an address of the host is refused with all that is
   t.deepEqual(shown().others, ['other/h', 'other/t', 'other/s']);
 });
 
-test('IPv6 subnets count too; a network that the host has joined already stays', (t) => {
+test('IPv6 subnets count too; a network that the host has already joined is kept', (t) => {
   const addresses: string[] = [];
   const view = new LiveNetworkView();
   const take = (...networks: readonly Network[]): readonly string[] => {

@@ -39,7 +39,7 @@ function processes(): ReadonlyMap<number, readonly string[]> {
       if (readlinkSync(`/proc/${name}/ns/net`) !== own) continue;
       found.set(Number(name), readFileSync(`/proc/${name}/cmdline`, 'utf8').split('\0'));
     } catch {
-      // The process has ended.
+      // The process has exited.
     }
   }
   return found;
@@ -175,7 +175,7 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
     },
   );
 
-  test.serial('a handshake begins when a peer is added, without other traffic', async (t) => {
+  test.serial('a handshake starts when a peer is added, without other traffic', async (t) => {
     const own = base64(wireGuard.publishedKeys[0]?.publicKey ?? new Uint8Array(0));
     t.teardown(() => sh('ip -n peer link delete peer0; ip netns delete peer'));
     // The peer knows this host already, so its own first handshake may have been ignored.
@@ -208,7 +208,7 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js' })) {
   });
 }
 
-/** Errors of the tools are reported. */
+/** Tool errors are reported. */
 function isWholeOrThrown(isWhole: () => boolean): boolean {
   try {
     return isWhole();
