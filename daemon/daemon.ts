@@ -21,7 +21,7 @@ import type { Basics, InitialObjects, MemberPart } from './interfaces.ts';
 import type { RestoredCluster } from './membership/restored-cluster.ts';
 import { alreadyInCluster, changing, delegating, locked, lockedLeave } from './errors.ts';
 import { managerDown, notInCluster, notManager, refuseLeaving } from './errors.ts';
-import { refuseLeavingUnread, unreadable } from './errors.ts';
+import { refuseLeavingInactive, unreadable } from './errors.ts';
 
 const joinWaitMs = 20_000;
 const sessionPollMs = 20;
@@ -30,7 +30,7 @@ const unlockWaitMs = 10_000;
 export interface DaemonOptions extends Basics {
   readonly files: NodeFiles;
   readonly hostname: string;
-  /** Where this daemon keeps the state as a manager; see `storeName`. */
+  /** The store this daemon uses when it is a manager; see `storeName`. */
   readonly storeName: string;
   readonly version: string;
   readonly pid: number;
@@ -47,12 +47,12 @@ export interface DaemonOptions extends Basics {
   readonly hostProblems?: () => readonly HostProblem[];
 }
 
-/** What `makeMember` needs to start a node of a cluster. */
+/** What `makeMember` needs to start a cluster node. */
 export interface MemberStart {
   readonly record: NodeRecord;
   readonly material: TlsMaterial;
   readonly first: InitialObjects | undefined;
-  /** The state of a restored backup, at the first start. */
+  /** State from a restored backup; set on the first start only. */
   readonly seed?: SeedState | undefined;
 }
 
@@ -69,7 +69,7 @@ type State =
 export class Daemon {
   readonly #options: DaemonOptions;
   readonly #operations: ReturnType<typeof operationHandlers>;
-  /** Until it is loaded: calls may arrive before `start`. */
+  /** `changing` until the state is loaded, because calls may arrive before `start`. */
   #state: State = { kind: 'changing' };
   #error = '';
   #isStopped = false;
@@ -235,7 +235,7 @@ export class Daemon {
     await files.saveFirst(encodeInitialObjects(first));
     await files.saveMaterial(material);
     await files.saveNode(record);
-    await this.#activateWhole({ record, material, first });
+    await this.#activateOrThrow({ record, material, first });
     return initResponse(record, first.cluster.rootCa?.joinTokens, [], lock);
   }
 
@@ -244,7 +244,7 @@ export class Daemon {
     const { record, material, seed, tokens, notes } = await this.#options.restore(options);
     await files.createKeys();
     await files.saveMaterial(material);
-    await this.#activateWhole({ record, material, first: undefined, seed });
+    await this.#activateOrThrow({ record, material, first: undefined, seed });
     // Last, so that an interrupted restore leaves no node.json: the host is then in no cluster.
     await files.saveNode(record);
     return initResponse(record, tokens, notes);
@@ -262,7 +262,7 @@ export class Daemon {
     return this.#error === '' ? notInCluster() : unreadable(this.#error);
   }
 
-  async #activateWhole(start: MemberStart): Promise<void> {
+  async #activateOrThrow(start: MemberStart): Promise<void> {
     const member = await this.#activate(start);
     if (member.error !== '') throw new ClusterError('FAILED_PRECONDITION', member.error);
   }
@@ -363,7 +363,7 @@ export class Daemon {
       throw error;
     }
     this.#options.log.info('manager unlocked');
-    // A manager that starts slowly, or fails to, is shown by Info, as after any restart.
+    // If the manager is slow to start or fails, Info reports it, as after any restart.
     const waited = deferred<void>();
     const timer = this.#options.clock.after(unlockWaitMs, () => waited.resolve());
     await Promise.race([this.start(), waited.promise]);
@@ -376,7 +376,7 @@ export class Daemon {
     const state = this.#state;
     const { files } = this.#options;
     if (state.kind === 'inactive') {
-      refuseLeavingUnread(this.#error, request.force);
+      refuseLeavingInactive(this.#error, request.force);
       await files.wipe();
       this.#error = '';
       return LeaveResponse.create();

@@ -60,15 +60,15 @@ export function lockedLeave(): ClusterError {
 }
 
 /**
- * For a node that is inactive. If that is because its files could not be read (`error`), they may hold the only copy of the
- * cluster's state, and are deleted only with --force.
+ * Checks `leave` on an inactive node. If the node is inactive because its files could not be read (`error`), they may hold
+ * the only copy of the cluster state, so deleting them requires --force.
  */
-export function refuseLeavingUnread(error: string, isForced: boolean): void {
+export function refuseLeavingInactive(error: string, isForced: boolean): void {
   if (error === '') throw notInCluster();
   if (isForced) return;
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `The state of this node cannot be read (${error}). Leaving deletes it, and with it the cluster if this is the only manager: use --force to leave anyway.`,
+    `The state of this node cannot be read (${error}). Leaving deletes it, and destroys the cluster if this is the only manager: use --force to leave anyway.`,
   );
 }
 

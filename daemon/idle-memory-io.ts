@@ -1,15 +1,15 @@
 import { memoryUsage } from 'node:process';
 
 const everyMs = 30_000;
-/** Enough to be worth a collection, which stops the event loop for about 2 ms per MiB of the heap ... */
+/** Minimum RSS growth that justifies a collection. */
 const growthMin = 8 << 20;
-/** ... and therefore only in a small one. */
+/** Larger heaps are not collected: a collection blocks the event loop for about 2 ms per MiB of heap. */
 const heapMax = 64 << 20;
 
-/** The processor time that a daemon without work uses in `everyMs`, several times over. */
+/** Idle threshold: several times the CPU time that an idle daemon uses in `everyMs`. */
 const idleMicroseconds = 1_000_000;
 
-/** `gc` with the flag --expose-gc of Node.js, which bin/tesserad sets. */
+/** The global `gc`, enabled by Node.js's --expose-gc flag, which bin/tesserad sets. */
 type Collect = (options: { readonly type: 'major'; readonly flavor: 'last-resort' }) => void;
 
 /**

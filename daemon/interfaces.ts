@@ -53,9 +53,9 @@ export interface ManagerParameters extends Basics {
   readonly cipher: LogCipher;
   readonly channelFor: ChannelFor;
   readonly socketFor: SocketFor;
-  /** Set on the first manager of a new cluster until they are stored; storing them again has no effect. */
+  /** Set on the first manager of a new cluster until these objects are stored; storing them again has no effect. */
   readonly first: InitialObjects | undefined;
-  /** The state of a backup; set for the first start of a manager that restores it. */
+  /** State from a backup; set on the first start of the manager that restores it. */
   readonly seed?: SeedState | undefined;
   /** See `storeName`; sent to nodes that join. */
   readonly storeName: string;
@@ -87,7 +87,7 @@ export interface ManagerPart {
   leader(): { readonly nodeId: string; readonly address: string } | undefined;
   /** Why this manager must not leave now (last manager, quorum); undefined if it may. */
   whyNotLeave(): string | undefined;
-  /** Its next start makes it the only manager; see `forced` then. */
+  /** Makes this the only manager on its next start; `forced` then holds the result. */
   forceNewCluster(): Promise<void>;
   readonly forced: ForceNewClusterResult | undefined;
   /** Removes this manager from the Raft members; `signal` limits the time. */
@@ -101,7 +101,7 @@ export interface ManagerPart {
 
 export type MakeManager = (parameters: ManagerParameters) => ManagerPart;
 
-/** As `MakeManager`, with the store that this daemon was configured for. */
+/** Like `MakeManager`, with the store that this daemon was configured for. */
 export type MakeStoredManager = (
   parameters: Omit<ManagerParameters, 'storeName' | 'etcd'>,
 ) => ManagerPart;
@@ -130,12 +130,12 @@ export interface AgentParameters extends Basics {
 export interface AgentPart {
   /** Why this host cannot run containers; empty if it can. */
   readonly problem: string;
-  /** Why no manager has had contact with this node for a while; empty if one has. */
+  /** Why this node has had no contact with a manager for a while; empty if it has contact. */
   readonly cutOff: string;
   start(): Promise<void>;
   /**
-   * Called on managers when the leader changes: the session with a lost leader ends at once, whereas a worker has to wait
-   * until its heartbeats time out.
+   * Called on managers when the leader changes: the session with a lost leader ends immediately, whereas a worker
+   * has to wait until its heartbeats time out.
    */
   followLeader(address: string): void;
   /** Containers keep running. */
@@ -152,7 +152,7 @@ export interface MemberOperations {
   forceNewCluster(isForced: boolean): Promise<readonly string[]>;
   /** Moves a damaged log aside and rejoins the other managers. */
   rejoin(): Promise<readonly string[]>;
-  /** Changes the addresses of this node, or those of its managers. */
+  /** Changes this node's addresses, or the manager addresses it connects to. */
   updateAddress(change: AddressChange): Promise<readonly string[]>;
 }
 
@@ -176,7 +176,7 @@ export interface MemberPart {
   readonly error: string;
   /** Why the host cannot run containers; empty if it can. */
   readonly problem: string;
-  /** As for `AgentPart`. */
+  /** See `AgentPart`. */
   readonly cutOff: string;
   /** Aborted when the member stops. */
   readonly signal: AbortSignal;
@@ -184,6 +184,6 @@ export interface MemberPart {
   readonly operations: MemberOperations;
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** Stops the tasks, leaves the managers, stops. The caller deletes the files. */
+  /** Stops the tasks, leaves the Raft membership, then stops this member. The caller deletes the files. */
   leave(): Promise<void>;
 }

@@ -30,7 +30,7 @@ export interface RunOptions extends Basics {
   readonly options: Options;
   readonly metrics: PrometheusMetrics;
   readonly makeAgent: MakeAgent;
-  /** Loads the code of managers: workers need no memory for it. */
+  /** Loads the manager code lazily, so that it takes no memory on workers. */
   readonly loadManager: () => Promise<MakeManager>;
   /** The current name of this host. Default: os.hostname. */
   readonly systemHostname?: () => string;
@@ -92,7 +92,7 @@ export async function run(parts: RunOptions): Promise<Running> {
     requestCertificate,
     restore: async (backup) => (await import('./membership/restore-cluster-io.ts')).restore(backup),
     makeMember: async (start) => {
-      // Before the member answers calls.
+      // Load the manager code before the member starts serving calls.
       if (start.record.role === NodeRole.MANAGER) await loadServer();
       const own = { files, certificates, hostname, storeName: store, loadServer };
       return new Member({ ...parts, ...start, ...own });

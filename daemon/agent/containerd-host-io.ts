@@ -89,7 +89,7 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
       statePath: join(options.runDirectory, 'networks.json'),
       overlay,
       hostPorts: loadBalancer,
-      networkProblem: (isOfCluster) => monitor.networkProblem(isOfCluster),
+      networkProblem: (isClusterNetwork) => monitor.networkProblem(isClusterNetwork),
     });
     const paths = new PathExaminer({ ...basics, host: pathHost(), networks });
     const ports = new PortExaminer({ ...basics, host: portHost() });

@@ -50,7 +50,7 @@ export interface AgentHost {
   readonly genericResources?: GenericResources;
   /** Whether containers may be privileged, and which devices they may use. Default: none. */
   readonly allowances?: Allowances;
-  /** Default: upgraded by hand. */
+  /** Default: the node is upgraded manually. */
   readonly upgrader?: Upgrader;
   /** Default: no backups to S3-compatible stores. */
   readonly openObject?: OpenObject;
@@ -74,7 +74,7 @@ export type MakeAgentHost = (
 export interface AgentMakerOptions {
   /** Reports problems of this host. */
   readonly monitor?: HostMonitor | undefined;
-  /** Whether this process, which is stopping, is started again at once. Default: no. */
+  /** Whether this process is stopping for an immediate restart. Default: no. */
   readonly isRestart?: () => Promise<boolean>;
 }
 

@@ -94,12 +94,12 @@ function isAnswering(path: string): Promise<boolean> {
   });
 }
 
-/** A child that another daemon was just starting holds the lock until it has called exec. */
+/** A child process that another daemon has just forked holds the lock until it calls exec. */
 const lockTries = 25;
 const lockEveryMs: Ms = 40;
 
 /**
- * Locks the data directory with an abstract unix socket, which the kernel releases however the process ends.
+ * Locks the data directory with an abstract unix socket, which the kernel releases however the process exits.
  * FAILED_PRECONDITION if another daemon holds the lock for more than a second.
  */
 export async function lockDirectory(directory: string, clock: Clock): Promise<() => void> {

@@ -1,4 +1,4 @@
-/** Builds the answers of `tsctl info` and of the health check. */
+/** Builds the responses for `tsctl info` and the health check. */
 import { HostProblemImpact, LocalState } from '#proto';
 import type { HostProblem, InfoResponse } from '#proto';
 import type { MemberPart } from '../interfaces.ts';
@@ -21,18 +21,18 @@ export function memberInfo({
   };
 }
 
-/** Problems of the host, and lost contact with the managers. */
+/** Host problems, plus lost contact with the managers. */
 export function problemsOf(
-  ofHost: readonly HostProblem[],
+  hostProblems: readonly HostProblem[],
   state: { readonly kind: string; readonly member?: Pick<MemberPart, 'cutOff' | 'problem'> },
 ): HostProblem[] {
   const { cutOff = '', problem = '' } = state.member ?? {};
-  if (cutOff === '' || problem !== '') return [...ofHost];
+  if (cutOff === '' || problem !== '') return [...hostProblems];
   const code = 'managers';
   const what = `this node has no contact with the leader: ${cutOff}`;
   const remedy =
     "see 'tsctl cluster status' on a manager; port 7377/tcp must be open, and the clocks of all hosts must agree";
-  return [...ofHost, { code, what, remedy, impact: HostProblemImpact.WARNING }];
+  return [...hostProblems, { code, what, remedy, impact: HostProblemImpact.WARNING }];
 }
 
 const problemText = ({ what, remedy }: HostProblem): string =>

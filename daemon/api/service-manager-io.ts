@@ -8,7 +8,7 @@ import type { Logger } from '#lib';
 export type ServiceState = 'READY=1' | 'STOPPING=1';
 
 /**
- * Reports the state of the daemon to systemd, if that has started it. Node.js has no unix datagram sockets, so
+ * Reports the daemon's state to systemd, if systemd started it. Node.js has no unix datagram sockets, so
  * systemd-notify sends the message. Run as root, it names its parent as the sender: the unit needs no NotifyAccess=all.
  */
 export function notifyServiceManager(state: ServiceState, log: Logger): void {
@@ -18,12 +18,12 @@ export function notifyServiceManager(state: ServiceState, log: Logger): void {
   });
 }
 
-/** The job list is asked for while the daemon stops: rather no answer than a late one. */
+/** The job list is queried during shutdown, so no answer is better than a late one. */
 const jobsDeadlineMs = 1_000;
 
 /**
- * Whether systemd stops this service in order to start it again, as after an upgrade of the package. False if the
- * service or the host is stopped, and without systemd.
+ * Whether systemd is stopping this service to restart it, e.g. after a package upgrade. False if the service is being
+ * stopped for good, if the host is shutting down, or without systemd.
  */
 export async function isServiceRestart(): Promise<boolean> {
   if (!process.env['NOTIFY_SOCKET']) return false;

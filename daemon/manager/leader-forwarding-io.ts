@@ -26,11 +26,11 @@ const leaderPollMs = 25;
 /** Deadline of forwarded calls. */
 const forwardDeadlineMs = 60_000;
 const connectDeadlineMs = 2_000;
-/** A call that certainly had no effect is tried this often, and for at least `leaderWaitMs`. */
+/** A call that certainly had no effect is attempted at least this many times, and for at least `leaderWaitMs`. */
 const attemptsMin = 3;
 /** The longest pause between these attempts: the managers may not agree on the leader yet. */
 const retryPauseMaxMs = 100;
-/** Methods that change nothing, besides get... and list... */
+/** Read-only methods, in addition to get... and list... */
 const reads: ReadonlySet<string> = new Set([
   'diagnoseNetworks',
   'explainPlacement',
@@ -38,7 +38,7 @@ const reads: ReadonlySet<string> = new Set([
   'planChanges',
   'simulate',
 ]);
-/** How long to wait for the answer of a leader that has been replaced during the call. */
+/** How long to wait for the response from a leader that was replaced during the call. */
 const replacedGraceMs = 300;
 
 export interface ForwardingOptions {
@@ -303,7 +303,7 @@ function isLost(error: unknown): error is ClusterError {
 
 function connectionLost(method: AnyMethod, isRead: boolean, cause: unknown): ClusterError {
   const name = method.path.split('/').at(-1) ?? method.path;
-  // A leader that is stopping still answers; others give the reason why they cannot do it.
+  // The leader may have sent this error itself, e.g. because it is stopping or cannot serve the call: keep its message.
   const answer = cause instanceof ClusterError && isAnswer(cause) ? cause.message : undefined;
   const lost = `the connection to the leader was lost during ${name}`;
   if (isRead)

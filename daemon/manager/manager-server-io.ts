@@ -79,8 +79,8 @@ export class ManagerServer {
   readonly #inboxes: Inboxes;
   readonly #streams: StreamHub;
   readonly #listener: TlsListener;
-  readonly #keeping = new AbortController();
-  #kept: Promise<void> = Promise.resolve();
+  readonly #keySyncAbort = new AbortController();
+  #keySync: Promise<void> = Promise.resolve();
   #watch: { cancel(): void } | undefined;
   #stopped: Promise<void> | undefined;
   /** Cached set of the removed node ids, since it is needed for every call. */
@@ -113,7 +113,7 @@ export class ManagerServer {
       ...control,
       // Answered locally, so that it works without a leader.
       getClusterStatus: handlers.control.getClusterStatus,
-      // Not forwarded to the leader: what passes through is large.
+      // Not forwarded to the leader: exec streams can carry a lot of data.
       exec: execRelay({ ...options, hub: this.#streams, nodeId: record.nodeId, openExec }),
     };
     this.#inboxes = new Inboxes(clock);
@@ -153,7 +153,7 @@ export class ManagerServer {
   async start(): Promise<void> {
     const { host, port } = splitHostPort(this.#options.record.listenAddress, 0, '--listen-addr');
     await this.#listener.listen(host, port);
-    // Disconnect removed nodes at once, not at the next periodic check.
+    // Disconnect removed nodes immediately, not at the next periodic check.
     this.#watch = this.manager.store.watch(() => this.#listener.sweep(), {
       only: { kind: 'table', table: 'cluster' },
       name: 'certificates',
@@ -161,15 +161,15 @@ export class ManagerServer {
     await this.manager.start();
   }
 
-  /** Starts to apply autolock changes of the cluster to this node's keys. */
+  /** Starts applying the cluster's autolock changes to this node's keys. */
   syncKeys(): void {
     const { record, keyring: keys, resealFiles } = this.#options;
     const { manager } = this;
     const rekeyLog = (): Promise<void> => manager.rekey();
     const { clusterId } = record;
-    this.#kept = syncKeys(
+    this.#keySync = syncKeys(
       { ...this.#options, store: manager.store, clusterId, keys, resealFiles, rekeyLog },
-      this.#keeping.signal,
+      this.#keySyncAbort.signal,
     );
   }
 
@@ -180,9 +180,9 @@ export class ManagerServer {
   }
 
   async #shutDown(): Promise<void> {
-    this.#keeping.abort(new ClusterError('CANCELLED', 'this manager is stopping'));
+    this.#keySyncAbort.abort(new ClusterError('CANCELLED', 'this manager is stopping'));
     await this.manager.stop();
-    await this.#kept;
+    await this.#keySync;
     this.#watch?.cancel();
     this.#streams.close();
     await this.#listener.close();
@@ -198,7 +198,7 @@ export class ManagerServer {
     const { clock, log, metrics } = this.#options;
     const refused = metrics.counter(
       'tessera_rpc_refused_total',
-      'Calls refused because of the caller, by reason.',
+      'Calls rejected because the caller is not authorized, by reason.',
       ['reason'],
     );
     const roles = {

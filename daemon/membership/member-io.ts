@@ -40,7 +40,7 @@ export interface MemberOptions extends Basics {
   readonly loadServer: LoadManagerServer;
 }
 
-/** Loads the code of managers; the result creates one. */
+/** Lazily loads the manager code; resolves to a factory for the manager server. */
 export type LoadManagerServer = () => Promise<
   (options: Omit<ManagerServerOptions, 'makeManager'>) => ManagerServer
 >;
@@ -57,8 +57,8 @@ export class Member implements MemberPart {
   #agent: AgentPart | undefined;
   #host: ManagerServer | undefined;
   #work: Promise<unknown> = Promise.resolve();
-  #turn: Promise<unknown> = Promise.resolve();
-  #wantedRole: NodeRole;
+  #lastOperation: Promise<unknown> = Promise.resolve();
+  #desiredRole: NodeRole;
   /** `node.role` as last sent by the managers: MANAGER while this node is a Raft member, or about to become one. */
   #publishedRole: NodeRole;
   /** The node was removed from the Raft members: its local log must not be used again. */
@@ -74,7 +74,7 @@ export class Member implements MemberPart {
     this.#first = options.first;
     this.#seed = options.seed;
     this.#channels = new Channels(options.material);
-    this.#wantedRole = options.record.role;
+    this.#desiredRole = options.record.role;
     this.#publishedRole = options.record.role;
     this.#renewer = new CertificateRenewer({
       ...options,
@@ -146,7 +146,7 @@ export class Member implements MemberPart {
       },
       useMaterial: async (material) => {
         await this.#renewer.use(material);
-        // Connections with the previous certificate must end: it may have expired.
+        // Close connections that use the previous certificate: it may have expired.
         this.#channels.dropRetired();
       },
       restartAgent: async () => {
@@ -159,8 +159,8 @@ export class Member implements MemberPart {
 
   /** Serializes everything that starts or stops the manager. */
   #serialized<T>(work: () => Promise<T>): Promise<T> {
-    const own = this.#turn.then(work);
-    this.#turn = own.catch(() => undefined);
+    const own = this.#lastOperation.then(work);
+    this.#lastOperation = own.catch(() => undefined);
     return own;
   }
 
@@ -288,7 +288,7 @@ export class Member implements MemberPart {
   #onSession(session: SessionInfo): void {
     this.#hasSession = true;
     if (session.node !== undefined) {
-      this.#wantedRole = effectiveRole(session.node);
+      this.#desiredRole = effectiveRole(session.node);
       this.#onPublishedRole(session.node.role);
     }
     const managers = session.managerAddresses.slice(0, managersMax);
@@ -299,7 +299,7 @@ export class Member implements MemberPart {
 
   /**
    * `node.role` becomes WORKER only after the node was removed from the Raft members. This has to be remembered: if the node
-   * is promoted again at once, the desired role alone would not show it.
+   * is promoted again immediately, the desired role alone would not show it.
    */
   #onPublishedRole(role: NodeRole): void {
     const wasManager = this.#publishedRole === NodeRole.MANAGER;
@@ -334,9 +334,9 @@ export class Member implements MemberPart {
   async #reconcileRole(): Promise<void> {
     if (this.#isRemovedFromRaft) await this.#stopManager();
     this.#isRemovedFromRaft = false;
-    const wanted = this.#wantedRole;
+    const wanted = this.#desiredRole;
     const held = readNodeCertificate(this.#renewer.material.certificatePem).role;
-    // The managers accept a node as one of them only after it has requested a manager certificate.
+    // The managers accept a node as a peer only after it has requested a manager certificate.
     const isManagerPublished =
       wanted !== NodeRole.MANAGER || this.#publishedRole === NodeRole.MANAGER;
     if (held !== wanted || !isManagerPublished) await this.#renewer.renew();
@@ -354,7 +354,7 @@ export class Member implements MemberPart {
       });
     if (role === NodeRole.WORKER) {
       if (this.#host !== undefined) await this.#stopManager();
-      // Why a manager is not running does not matter any more.
+      // A manager startup error is irrelevant on a worker.
       this.#error = '';
     }
   }
@@ -367,7 +367,7 @@ export class Member implements MemberPart {
   }
 
   #renewalManagers(): readonly string[] {
-    const isManager = this.#host !== undefined && this.#wantedRole === NodeRole.MANAGER;
+    const isManager = this.#host !== undefined && this.#desiredRole === NodeRole.MANAGER;
     const own = isManager ? [this.#record.advertiseAddress] : [];
     return [...new Set([...own, ...this.#record.managerAddresses])];
   }

@@ -1,4 +1,4 @@
-/** Administrative operations on a node of a cluster; most of them restart its manager. */
+/** Administrative operations on a cluster node; most of them restart its manager. */
 import { ClusterError, messageOf, sleep } from '#lib';
 import { signingRoot, trustBundle } from '#manager/ca/root-rotation';
 import { certificateLifeDefaultMs } from '#manager/ca/signer';
@@ -72,7 +72,7 @@ async function signOwn(context: MemberContext, manager: ManagerPart): Promise<vo
   await context.useMaterial({ keyPem, certificatePem, rootPem: trustBundle(cluster) });
 }
 
-/** FAILED_PRECONDITION when the log is not damaged, or no other manager leads: this log may be the last copy. */
+/** FAILED_PRECONDITION when the log is not damaged, or no other manager is the leader: this log may be the last copy. */
 export async function rejoin(context: MemberContext): Promise<readonly string[]> {
   if (context.host() !== undefined)
     throw new ClusterError(
@@ -89,7 +89,7 @@ export async function rejoin(context: MemberContext): Promise<readonly string[]>
   await context.startManager();
   return [
     `The damaged log was moved to ${path}: delete it when it is no longer needed.`,
-    ...removed.map((old) => `Deleted an older one: ${old}.`),
+    ...removed.map((old) => `Deleted an older damaged log: ${old}.`),
     'This manager has rejoined the others under a new Raft ID, and its state is up to date.',
   ];
 }

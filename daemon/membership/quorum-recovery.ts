@@ -22,11 +22,11 @@ export function forcedNotes(forced: ForceNewClusterResult | undefined): readonly
   return [
     `This node is now the only manager. Kept: everything up to entry ${lastIndex} of term ${lastTerm}${time}.`,
     uncommitted > 0
-      ? `Entries at the end that were not known to be committed: ${uncommitted}. They are kept and now count as committed.`
+      ? `Trailing entries that were not known to be committed: ${uncommitted}. They are kept and now count as committed.`
       : 'All entries were known to be committed.',
     'Lost: later entries that only the other managers had, if any. Check the most recent changes.',
     demoted.length === 0
       ? 'There were no other managers.'
-      : `Demoted to workers: ${demoted.join(', ')}. If one of them comes back, it becomes a worker by itself. Never start a majority of them together: they would continue as a second cluster. Remove lost nodes with 'tsctl node rm --force', and their tasks start on other nodes.`,
+      : `Demoted to workers: ${demoted.join(', ')}. If one of them comes back, it automatically becomes a worker. Never start a majority of them together: they would continue as a second cluster. Remove lost nodes with 'tsctl node rm --force', and their tasks start on other nodes.`,
   ];
 }

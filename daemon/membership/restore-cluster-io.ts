@@ -13,7 +13,7 @@ import type { RestoredCluster } from './restored-cluster.ts';
 
 /**
  * Verifies the whole backup file, then creates what this host needs to become the only manager of that cluster. Stores
- * nothing. FAILED_PRECONDITION if the file cannot be read; other errors as `readBackup`.
+ * nothing. FAILED_PRECONDITION if the file cannot be read; other errors as for `readBackup`.
  */
 export async function restore(options: CreateClusterOptions): Promise<RestoredCluster> {
   const { request, certificates, clock, random } = options;
@@ -28,7 +28,7 @@ export async function restore(options: CreateClusterOptions): Promise<RestoredCl
       'the backup contains no valid certificate authority: use another one',
     );
   const lifeMs = spec?.certificateLifeMs || certificateLifeDefaultMs;
-  // If the backup was made during a CA rotation, workers may have certificates of either root.
+  // If the backup was made during a CA rotation, workers may have certificates from either root.
   const root = signingRoot(cluster) ?? rootCa;
   const own = await firstManager(options, root, clusterId, lifeMs);
   const material = { ...own.material, rootPem: trustBundle(cluster) };
@@ -87,7 +87,7 @@ function notesOf(
       ? []
       : [
           `Workers restored: ${workers.join(', ')}. If one of them was removed from the cluster after the backup, remove it again: 'tsctl node rm --force NODE'.`,
-          `Workers reconnect by themselves if this host has the address of a manager they know; on other workers run 'tsctl cluster update-address --manager ${address}'.`,
+          `Workers reconnect automatically if this host has the address of a manager they know; on other workers run 'tsctl cluster update-address --manager ${address}'.`,
         ]),
     ...(managersRemoved.length === 0
       ? []
@@ -99,7 +99,7 @@ function notesOf(
     "If the backup may have been disclosed, rotate the root CA next: 'tsctl swarm ca --rotate'.",
     ...(isLocked
       ? [
-          "The unlock key is that of the backup. If it was disclosed, run 'tsctl unlock-key --rotate'.",
+          "The cluster uses the backup's unlock key. If it was disclosed, run 'tsctl unlock-key --rotate'.",
         ]
       : []),
   ];

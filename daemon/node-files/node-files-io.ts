@@ -42,7 +42,7 @@ async function readIfThere(path: string): Promise<Uint8Array | undefined> {
   }
 }
 
-/** Not in the directory of the log, since it must survive a change of role. */
+/** Kept outside the log directory, since it must survive a role change. */
 const keysName = 'keys.json';
 const blockPattern = /-----BEGIN ([A-Z ]+)-----[^-]+-----END \1-----\n?/g;
 

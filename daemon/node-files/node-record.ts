@@ -70,7 +70,7 @@ export interface NodeFiles {
   ): Promise<{ readonly path: string; readonly removed: readonly string[] }>;
   /** Deletes everything that belongs to the cluster, so that the host can join another one. */
   wipe(): Promise<void>;
-  /** Directories of the manager and of the agent. */
+  /** The manager and agent directories. */
   readonly managerDirectory: string;
   readonly agentDirectory: string;
 }

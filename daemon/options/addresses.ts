@@ -27,7 +27,7 @@ export function advertiseAddress(
   const flag = '--advertise-addr';
   if (wanted !== '') {
     const { host, port } = splitHostPort(wanted, listen.port, flag);
-    return joinHostPort(ofInterface(host, addresses) ?? numeric(host, wanted, flag), port);
+    return joinHostPort(interfaceAddress(host, addresses) ?? numeric(host, wanted, flag), port);
   }
   if (listen.host !== '0.0.0.0' && listen.host !== '::')
     return joinHostPort(listen.host, listen.port);
@@ -39,13 +39,13 @@ export function listenAddress(wanted: string, addresses: readonly HostAddress[])
   const flag = '--listen-addr';
   if (wanted === '') return joinHostPort('0.0.0.0', managerPortDefault);
   const { host, port } = splitHostPort(wanted, managerPortDefault, flag);
-  return joinHostPort(ofInterface(host, addresses) ?? numeric(host, wanted, flag), port);
+  return joinHostPort(interfaceAddress(host, addresses) ?? numeric(host, wanted, flag), port);
 }
 
 /** The address for VXLAN packets: an IP or interface name; '' stays ''. */
 export function dataPathAddress(wanted: string, addresses: readonly HostAddress[]): string {
   if (wanted === '') return '';
-  return ofInterface(wanted, addresses) ?? numeric(wanted, wanted, '--data-path-addr');
+  return interfaceAddress(wanted, addresses) ?? numeric(wanted, wanted, '--data-path-addr');
 }
 
 /** Splits HOST or HOST:PORT; IPv6 needs brackets if a port follows. INVALID_ARGUMENT names the flag. */
@@ -73,7 +73,7 @@ export function joinHostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-function ofInterface(name: string, addresses: readonly HostAddress[]): string | undefined {
+function interfaceAddress(name: string, addresses: readonly HostAddress[]): string | undefined {
   const found = addresses.filter((address) => address.interfaceName === name);
   if (found.length === 0) return undefined;
   const [four, second] = found.filter((address) => !address.isIpv6);

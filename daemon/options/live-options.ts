@@ -2,7 +2,7 @@
 import { documentedOptions, resolveOptions } from './options.ts';
 import type { Env, Given, Options } from './options.ts';
 
-/** These are read each time they are used; a change of the others needs a restart. */
+/** These are read each time they are used; changing any other option requires a restart. */
 const reloadable = new Set([
   ...['log-level', 'https-proxy', 'http-proxy', 'no-proxy'],
   ...['allow-privileged', 'allow-device', 'hostname'],
@@ -19,7 +19,7 @@ export class LiveOptions {
   readonly current: Options;
   readonly #flags: Given;
   readonly #env: Env;
-  /** What `current` was made from. */
+  /** The configuration file values that `current` is based on. */
   #file: Given;
 
   constructor(flags: Given, file: Given, env: Env) {
@@ -38,7 +38,7 @@ export class LiveOptions {
     const applied = changed.filter(({ name }) => reloadable.has(name));
     const { logLevel, allowsPrivileged, allowedDevices, hostname } = next;
     Object.assign(this.current, { logLevel, allowsPrivileged, allowedDevices, hostname });
-    // The runtime keeps the object with the proxies.
+    // Updated in place, because the runtime holds a reference to this object.
     Object.assign(this.current.proxy, next.proxy);
     const values = applied.map(({ name, standard }) => [name, file[name] ?? standard]);
     this.#file = { ...this.#file, ...Object.fromEntries(values) };

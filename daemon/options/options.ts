@@ -31,7 +31,7 @@ export interface Options {
   readonly allowsPrivileged: boolean;
   /** Devices, or directories of devices, that containers may use. */
   readonly allowedDevices: readonly string[];
-  /** Whether managers may install packages of Tessera on this host. */
+  /** Whether managers may install Tessera packages on this host. */
   readonly allowsUpgrades: boolean;
   /** Where managers store the cluster's state. */
   readonly store: StoreChoice;
@@ -51,11 +51,11 @@ export type Invocation =
 
 export type Env = Readonly<Record<string, string | undefined>>;
 
-/** Option name -> text, from the flags or the configuration file. */
+/** Option name -> raw value, from the flags or the configuration file. */
 export type Given = Readonly<Record<string, string>>;
 
 export interface OptionInfo {
-  /** Placeholder of the value in the help. */
+  /** Value placeholder in the help. */
   readonly value: string;
   /** Default; empty = none. */
   readonly standard: string;
@@ -345,14 +345,14 @@ function keyPeriod(value: string): Ms {
   const [, number = '', unit = ''] = /^(\d{1,6})(s|m|h)$/.exec(value) ?? [];
   const ms = Number(number) * (unit === 's' ? 1_000 : unit === 'm' ? 60_000 : 3_600_000);
   if (ms >= keyPeriodMinMs && ms <= keyPeriodMaxMs) return ms;
-  throw invalid(`--network-key-period: '${value}' is not valid: use 10s to 720h, such as 12h`);
+  throw invalid(`--network-key-period: '${value}' is not valid: use 10s to 720h, e.g. 12h`);
 }
 
 function genericResources(value: string): GenericResources {
   const parsed = parseGenericResources(value);
   if (parsed !== undefined) return parsed;
   throw invalid(
-    `--node-generic-resource: '${value}' is not valid: use KIND=NUMBER once for a kind, as in gpu=2, or KIND=NAME for each, as in gpu=uuid1`,
+    `--node-generic-resource: '${value}' is not valid: use KIND=NUMBER once per kind, e.g. gpu=2, or KIND=NAME for each resource, e.g. gpu=uuid1`,
   );
 }
 

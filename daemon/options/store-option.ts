@@ -19,7 +19,7 @@ export interface EtcdChoice {
   readonly authFile: string | undefined;
 }
 
-export interface StoreTexts {
+export interface StoreFlags {
   readonly store: string;
   readonly ca: string;
   readonly certificate: string;
@@ -33,8 +33,8 @@ const endpointsMax = 9;
 const prefixPattern = /^[A-Za-z0-9._-]+(?:\/[A-Za-z0-9._-]+)*$/;
 
 /** INVALID_ARGUMENT for the first invalid option. */
-export function parseStore(texts: StoreTexts): StoreChoice {
-  const { store, ca, certificate, key, auth } = texts;
+export function parseStore(flags: StoreFlags): StoreChoice {
+  const { store, ca, certificate, key, auth } = flags;
   if (store === 'raft') {
     const given = Object.entries({ ca, cert: certificate, key, auth }).find(
       ([, path]) => path !== '',
@@ -88,7 +88,7 @@ export function storeName(choice: StoreChoice): string {
   return choice.kind === 'raft' ? 'raft' : `etcd/${choice.prefix}`;
 }
 
-/** FAILED_PRECONDITION if this daemon is configured for another store than the cluster. */
+/** FAILED_PRECONDITION if this daemon is configured for a different store than the cluster uses. */
 export function requireSameStore(cluster: string, own: string): void {
   if (cluster === own) return;
   throw new ClusterError(

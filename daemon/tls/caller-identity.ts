@@ -10,7 +10,7 @@ export interface Claim {
   readonly address: string;
 }
 
-/** Times in certificates have a resolution of one second. */
+/** Certificate timestamps have a resolution of one second. */
 const secondMs = 1_000;
 
 export type Peer = Pick<PeerIdentity, 'nodeId' | 'role' | 'notBeforeMs'>;
@@ -86,9 +86,10 @@ export function raftCaller(peer: Peer, options: Pick<IdentifyOptions, 'isOutdate
 }
 
 /**
- * Whether a manager certificate was issued before its node was demoted. If this manager's state lags behind, a promoted node may still
- * be a worker in it: then its certificate is newer than the demotion. `node` is undefined for unknown nodes: their certificate is
- * outdated if it was issued before the state was restored from a backup, i.e. to a manager of the lost cluster.
+ * Whether a manager certificate was issued before its node was demoted. If this manager's state lags behind, it may still
+ * list a promoted node as a worker; that node's certificate is then newer than the demotion. `node` is undefined for
+ * unknown nodes: their certificate is outdated if it was issued before the state was restored from a backup, i.e. to a
+ * manager of the lost cluster.
  */
 export function isOutdated(
   peer: Peer,
@@ -96,7 +97,7 @@ export function isOutdated(
   restoredAtMs: Ms,
 ): boolean {
   if (peer.role !== NodeRole.MANAGER) return false;
-  const madeMs = peer.notBeforeMs + backdateMs;
-  if (node === undefined) return madeMs + secondMs <= restoredAtMs;
-  return node.role === NodeRole.WORKER && madeMs + secondMs <= node.demotedAtMs;
+  const issuedAtMs = peer.notBeforeMs + backdateMs;
+  if (node === undefined) return issuedAtMs + secondMs <= restoredAtMs;
+  return node.role === NodeRole.WORKER && issuedAtMs + secondMs <= node.demotedAtMs;
 }

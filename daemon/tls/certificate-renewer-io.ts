@@ -19,7 +19,7 @@ import type { Basics } from '../interfaces.ts';
 const checkEveryMs: Ms = 24 * 60 * 60 * 1000;
 /** Short, since a CA rotation has to wait for every node. */
 const rotationRetryMaxMs: Ms = 10_000;
-/** Between two renewals, for hosts whose clock is so far ahead that a new certificate counts as old. */
+/** Minimum time between renewals, for hosts whose clock is so far ahead that a new certificate counts as old. */
 const renewalPauseMs: Ms = 60_000;
 /** When less than this share of its lifetime is left, the certificate should have been renewed long ago. */
 const overdueShare = 0.15;
@@ -49,7 +49,7 @@ export class CertificateRenewer {
   /** The root certificates that the managers trust, from the last session. */
   #bundlePem: Uint8Array | undefined;
   /** Digest of the root that should sign this node's certificate. */
-  #wantedRoot = '';
+  #desiredRoot = '';
   #problem = '';
 
   constructor(options: CertificateRenewerOptions) {
@@ -90,11 +90,11 @@ export class CertificateRenewer {
     if (root === undefined) return;
     this.#bundlePem = rootCertificatePem;
     const digest = digestOf(root);
-    if (digest !== this.#wantedRoot && digest !== this.rootDigest()) {
+    if (digest !== this.#desiredRoot && digest !== this.rootDigest()) {
       const { clock, random } = this.#options;
       this.#renewAtMs = Math.min(this.#renewAtMs, clock.now() + random.next() * renewalSpreadMs);
     }
-    this.#wantedRoot = digest;
+    this.#desiredRoot = digest;
     this.#wakeup.trigger();
   }
 
@@ -124,7 +124,7 @@ export class CertificateRenewer {
     }
   }
 
-  /** A new key and certificate: on disk first, then in use, with no restart. */
+  /** Gets a new key and certificate, saves them to disk, then switches to them without a restart. */
   async renew(): Promise<void> {
     const { certificates, channels, managers, signal } = this.#options;
     const { keyPem, csrDer } = await certificates.makeKeyAndRequest();
@@ -168,7 +168,7 @@ export class CertificateRenewer {
   }
 
   #needsNewRoot(): boolean {
-    return this.#wantedRoot !== '' && this.#wantedRoot !== this.rootDigest();
+    return this.#desiredRoot !== '' && this.#desiredRoot !== this.rootDigest();
   }
 
   /** Trusts exactly the roots that the managers trust. */

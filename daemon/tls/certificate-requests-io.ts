@@ -74,7 +74,7 @@ async function fetchRoot(address: string, signal: AbortSignal): Promise<Uint8Arr
   }
 }
 
-/** Opens a plain TCP connection first, so that a wrong address fails at once and not after the gRPC deadline. */
+/** Opens a plain TCP connection first, so that a wrong address fails immediately instead of after the gRPC deadline. */
 function reachable(address: string, signal: AbortSignal): Promise<void> {
   const { host, port } = splitHostPort(address, 0, 'HOST:PORT');
   return new Promise((resolve, reject) => {

@@ -11,7 +11,7 @@ import type { TlsMaterial } from './peer-identity.ts';
 
 /** When exceeded, the oldest channel is closed. */
 const channelCountMax = 64;
-/** Previous certificates whose streams stay open: a root CA rotation replaces a node's certificate or trust three times. */
+/** Previous certificates whose streams stay open: a CA rotation changes a node's certificate or roots three times. */
 const retiredMax = 3;
 
 /** One channel per address, recreated when the certificate changes. */
@@ -63,7 +63,7 @@ export class Channels {
     return socket;
   };
 
-  /** As `sessionSocketFor`, for a stream of a node. It continues when the certificate changes. */
+  /** Like `sessionSocketFor`, for a node stream. The connection stays open when the certificate changes. */
   readonly streamSocketFor = (address: string): Socket => this.#connect(address, streamProtocol);
 
   #connect(address: string, protocol: string): Socket {
@@ -97,7 +97,7 @@ export class Channels {
     this.#retired = [];
   }
 
-  /** Closes agent sessions and Raft connections that use a previous certificate; their owners reconnect at once. */
+  /** Closes agent sessions and Raft connections that use a previous certificate; their owners reconnect immediately. */
   reconnect(): void {
     for (const socket of [...this.#retiredSessions, ...this.#raftSockets]) socket.destroy();
   }

@@ -6,12 +6,12 @@ export interface ConnectionLimits {
   readonly manager: number;
 }
 
-/** Far above what an agent needs. Remote clients use the certificates of managers. */
+/** Far above what an agent needs. Remote clients use manager certificates. */
 const defaults: ConnectionLimits = { worker: 1_000, manager: 8_000 };
 
 type Peer = Pick<PeerIdentity, 'nodeId' | 'role'>;
 
-/** Limits the connections with the certificate of one node, so that a faulty node does not lock out the others. */
+/** Limits connections per node certificate, so that a faulty node does not lock out the others. */
 export class NodeConnections {
   readonly #limits: ConnectionLimits;
   readonly #counts = new Map<string, number>();

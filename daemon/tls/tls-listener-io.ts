@@ -41,11 +41,11 @@ export interface TlsListenerOptions {
   /** Whether the node was removed from the cluster; checked for every call. */
   readonly isRemoved: (nodeId: string) => boolean;
   /**
-   * Handlers of protocols other than gRPC, by ALPN name. They get connections of nodes with a valid certificate, workers
+   * Handlers for protocols other than gRPC, by ALPN name. They get connections from nodes with a valid certificate, workers
    * included. Unknown protocols are refused in the handshake.
    */
   readonly protocols?: ReadonlyMap<string, ConnectionHandler>;
-  /** For the certificate of one node. */
+  /** Limits per node certificate. */
   readonly connectionLimits?: ConnectionLimits | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -57,12 +57,12 @@ export class TlsListener {
   /** Bound to the port; passes its connections to `#server`. */
   readonly #listener: net.Server;
   readonly #server: tls.Server;
-  /** Accepted connections that wait for their handshake, with the time of acceptance. */
+  /** Accepted connections waiting for their handshake, with the time they were accepted. */
   readonly #pending: KeyedWorkQueue<Socket, Ms>;
   readonly #injector: grpc.ConnectionInjector;
   readonly #unauthenticatedInjector: grpc.ConnectionInjector;
   readonly #unauthenticated = new UnauthenticatedConnections();
-  readonly #ofNodes: NodeConnections;
+  readonly #nodeConnections: NodeConnections;
   readonly #log: Logger;
   readonly #refused: Counter;
   readonly #sockets = new Map<TLSSocket, PeerIdentity | undefined>();
@@ -73,13 +73,13 @@ export class TlsListener {
   #material: TlsMaterial;
   #trustedRoots: ReadonlySet<string>;
   #sweep: { cancel(): void } | undefined;
-  /** Including the one in progress. */
+  /** Number of requested sweeps, including the one in progress. */
   #requestedSweeps = 0;
   #abortListen: (() => void) | undefined;
 
   constructor(options: TlsListenerOptions) {
     this.#options = options;
-    this.#ofNodes = new NodeConnections(options.connectionLimits);
+    this.#nodeConnections = new NodeConnections(options.connectionLimits);
     this.#material = options.material;
     this.#trustedRoots = trustedRootsOf(options.material);
     this.#log = rateLimitedLogger(options.log, options.clock);
@@ -89,7 +89,7 @@ export class TlsListener {
       options.unauthenticatedServer?.createConnectionInjector(insecure) ?? this.#injector;
     this.#refused = options.metrics.counter(
       'tessera_tls_refused_total',
-      'Connections and calls refused for their certificate, by reason.',
+      'Connections and calls rejected because of their certificate, by reason.',
       ['reason'],
     );
     options.metrics.observedGauge(
@@ -149,7 +149,7 @@ export class TlsListener {
     this.#material = material;
     this.#trustedRoots = trustedRootsOf(material);
     this.#server.setSecureContext(contextOf(material));
-    // Certificates of a root that is no longer trusted become invalid.
+    // Certificates signed by a root that is no longer trusted become invalid.
     this.sweep();
   }
 
@@ -200,7 +200,7 @@ export class TlsListener {
 
   #startHandshake(socket: Socket, acceptedAt: Ms): void {
     if (socket.destroyed) return;
-    // By now the client has given up or retries.
+    // By now the client has given up or is retrying.
     if (this.#options.clock.monotonic() - acceptedAt > handshakeDeadlineMs)
       this.#refuse('handshake', socket, 'too many connections at once');
     else this.#server.emit('connection', socket);
@@ -234,11 +234,11 @@ export class TlsListener {
         return;
       }
       const peer = identity;
-      if (!this.#ofNodes.admit(peer)) {
+      if (!this.#nodeConnections.admit(peer)) {
         this.#refuse('too-many-connections', socket, peer.nodeId);
         return;
       }
-      socket.once('close', () => this.#ofNodes.forget(peer));
+      socket.once('close', () => this.#nodeConnections.forget(peer));
       this.#setIdentity(socket, identity);
       this.#unauthenticated.forget(socket.remoteAddress ?? '', socket.remotePort ?? 0);
     }

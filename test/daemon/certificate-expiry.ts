@@ -19,10 +19,10 @@ test('a node reports that its certificate is about to expire if it cannot be ren
   });
   t.regex(said.error, /^the certificate of this node expires at 20.*Z and cannot be renewed: /);
   t.is(said.state, LocalState.ACTIVE);
-  // With the real time: a certificate that is valid in 85 days only would fail TLS verification.
+  // Uses the real time: a certificate that only becomes valid in 85 days would fail TLS verification.
   await one.start();
   await poll('the certificate is renewed', async () => (await info(two)).error === '');
-  // For the shifted clock the new certificate is due again.
+  // By the shifted clock, the new certificate is already due for renewal.
   for (let i = 0; i < 100; i++) await info(two);
   const renewals = two.lines.filter((line) => line.startsWith('info certificate renewed'));
   t.is(renewals.length, 1);

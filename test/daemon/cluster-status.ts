@@ -48,7 +48,7 @@ test('any manager reports the status of all managers, even without a quorum', as
     ['host1', ManagerState.UNREACHABLE],
     ['host2', ManagerState.UNREACHABLE],
   ]);
-  // Without the others it waits, or campaigns.
+  // Without the others, the last manager is a follower or a candidate.
   const last = states(rest)[2]?.[1];
   t.true(last === ManagerState.FOLLOWER || last === ManagerState.CANDIDATE);
   t.regex(

@@ -151,7 +151,7 @@ test('an unusable certificate file is named in the error', async (t) => {
   t.regex(error, /certificates\/root\.pem: contains no certificate/);
 });
 
-test('files of a newer version are refused and not changed', async (t) => {
+test('files from a newer version are rejected and left unchanged', async (t) => {
   const one = await TestDaemon.start(t, 'one', new LeanManagers().make);
   const request = { advertiseAddress: one.address, listenAddress: one.address };
   const { clusterId } = await one.call(LocalService.init, InitRequest.create(request));
@@ -194,7 +194,7 @@ test('init fails without leaving files if the port is in use', async (t) => {
   await two.call(LocalService.init, at(two.address));
 });
 
-test('a certificate that is due for renewal is renewed at startup and used at once', async (t) => {
+test('a certificate that is due for renewal is renewed at startup and used immediately', async (t) => {
   const one = await TestDaemon.start(t, 'one', new LeanManagers().make);
   await one.stop();
   one.clockShiftMs = -80 * 24 * 3_600_000;

@@ -83,7 +83,7 @@ test.serial(
     }
     const median = times.toSorted((a, b) => a - b)[1] as number;
     t.log(`next write after ${times.map((time) => Math.round(time)).join(', ')} ms`);
-    // Alone 1 s after its end; a busy machine takes longer, but never a second lease.
+    // About 1 s after the lease expires on an idle machine; a busy one takes longer, but never a second lease period.
     t.true(median <= 2 * leaseTtlMs, `median ${median} ms`);
     for (const daemon of daemons) {
       const present = await poll('it answers', () => names(daemon));
@@ -100,7 +100,7 @@ test.serial(
     const daemons = await cluster(t, 2);
     const leader = await leaderOf(daemons);
     const other = daemons.find((daemon) => daemon !== leader) as DaemonProcess;
-    // Writes continue throughout, also at the moment when it is stopped.
+    // Writes continue throughout, including at the moment the leader is paused.
     const acknowledged: string[] = [];
     let isOver = false;
     const hammer = async (lane: number): Promise<void> => {

@@ -167,7 +167,7 @@ test('a backup of a Raft cluster can be restored to etcd', async (t) => {
   t.deepEqual(await serviceNames(two), ['kept', 'new']);
 });
 
-test('a manager with another store is refused with advice', async (t) => {
+test('a manager with a different store is rejected with a hint', async (t) => {
   const { store } = await world(t, 1);
   const { daemon: one, tokens } = await found(t, { store });
   const other = await TestDaemon.start(t, 'host2', nodeManager);

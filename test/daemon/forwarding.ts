@@ -32,7 +32,7 @@ test('without a leader calls fail with NO_LEADER after a short wait', async (t) 
   });
 });
 
-test('a call is retried at the new leader after a leader change', async (t) => {
+test('a call is retried on the new leader after a leader change', async (t) => {
   let leads = true;
   const leader = await openPort(t);
   const former = await openPort(t, {
@@ -70,7 +70,7 @@ test('a call waits until the managers agree on the leader', async (t) => {
   t.is(calls, 6);
 });
 
-test('a check that changes nothing is repeated at the next leader', async (t) => {
+test('a read-only call is retried on the next leader', async (t) => {
   let calls = 0;
   const healthy = await openPort(t, {
     control: () => ({ diagnoseNetworks: () => Promise.resolve(DiagnoseNetworksResponse.create()) }),
@@ -122,7 +122,7 @@ test('a write that loses its leader fails with OUTCOME_UNKNOWN and is not retrie
   t.is(calls, 1);
 });
 
-test('streams work through a follower, and their end is forwarded to the leader', async (t) => {
+test('streams work through a follower, and closing them is forwarded to the leader', async (t) => {
   let isOver = false;
   const leader = await openPort(t, {
     control: () => ({
@@ -181,7 +181,7 @@ test('a stream through a follower ends if its leader is replaced and does not re
   await t.throwsAsync(follow(), { code: 'UNAVAILABLE', message: /was lost during Watch/ });
 });
 
-test('an upload whose leader breaks off fails with OUTCOME_UNKNOWN, not with an error of the socket', async (t) => {
+test('an upload whose leader disconnects fails with OUTCOME_UNKNOWN, not with a socket error', async (t) => {
   const leader = await openPort(t, {
     control: () => ({
       async *loadImage(request) {
@@ -203,7 +203,7 @@ test('an upload whose leader breaks off fails with OUTCOME_UNKNOWN, not with an 
   t.regex(fromStatus(error).message, /connection to the leader was lost during LoadImage/);
 });
 
-test('the reason why the leader cannot do something is not taken for a lost connection', async (t) => {
+test('an error returned by the leader is not mistaken for a lost connection', async (t) => {
   const refuse = () => Promise.reject(new ClusterError('UNAVAILABLE', 'no node is ready'));
   const leader = await openPort(t, {
     control: () => ({ listNodes: refuse, createService: refuse }),

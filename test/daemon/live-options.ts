@@ -1,7 +1,7 @@
 import test from 'ava';
 import { LiveOptions } from '#daemon/options/live-options';
 
-test('a reload applies what a running daemon can change, and names what needs a restart', (t) => {
+test('a reload applies what a running daemon can change, and lists what needs a restart', (t) => {
   const live = new LiveOptions({ hostname: 'flag' }, { 'log-level': 'info' }, {});
   const { current } = live;
   const { proxy } = current;

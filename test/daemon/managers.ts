@@ -108,7 +108,7 @@ test('a manager that was demoted and promoted while it was down rejoins', async 
   t.is(node.role, MANAGER);
 });
 
-test('a manager that is demoted and at once promoted stays a manager', async (t) => {
+test('a manager that is demoted and immediately promoted stays a manager', async (t) => {
   const [one, two, three] = await cluster(t, [MANAGER, MANAGER]);
   if (two === undefined || three === undefined) return t.fail();
   await awaitReady(one, 3);
@@ -184,7 +184,7 @@ test('a removed node is refused and can rejoin only as a new node', async (t) =>
   await awaitReady(one, 2);
 });
 
-test('open connections of a removed node are closed at once', async (t) => {
+test('open connections of a removed node are closed immediately', async (t) => {
   const [one, two] = await cluster(t, [WORKER]);
   if (two === undefined) return t.fail();
   await awaitReady(one, 2);
@@ -209,7 +209,7 @@ test('a demoted manager cannot send Raft messages with its old certificate', asy
   await awaitReady(one, 3);
   const channels = new Channels(await three.material());
   t.teardown(() => channels.close());
-  // Times in certificates have a resolution of one second: its own must be older.
+  // Certificate timestamps have a resolution of one second, and the certificate must predate the demotion.
   const made = performance.now();
   await poll('a second has passed', () => performance.now() - made > 2_100);
   const link = (): Promise<string> => sayInRaft(channels.socketFor(one.address));

@@ -73,7 +73,7 @@ test('keys and the local socket are accessible to root only', async (t) => {
   t.is((await stat(join(one.dataDirectory, 'certificates'))).mode & 0o777, 0o700);
 });
 
-test('the control API fails with advice outside a cluster and on workers', async (t) => {
+test('the control API fails with a hint outside a cluster and on workers', async (t) => {
   const managers = new LeanManagers();
   const one = await TestDaemon.start(t, 'one', managers.make);
   const two = await TestDaemon.start(t, 'two', managers.make);
@@ -89,7 +89,7 @@ test('the control API fails with advice outside a cluster and on workers', async
   });
 });
 
-test('init and join are refused inside a cluster, and leave outside of one', async (t) => {
+test('init and join are rejected inside a cluster, and leave is rejected outside one', async (t) => {
   const one = await TestDaemon.start(t, 'one', new LeanManagers().make);
   const leave = (force: boolean) => one.call(LocalService.leave, LeaveRequest.create({ force }));
   await t.throwsAsync(leave(false), { code: 'NOT_IN_CLUSTER' });

@@ -1,4 +1,4 @@
-/** Who may call which method on the port of a manager: every method of the API, those added later included. */
+/** Who may call which method on a manager's port. Covers every API method, including any added later. */
 import test from 'ava';
 import { hasCode } from '#lib';
 import { Channels, anonymousClient } from '#daemon/tls/manager-channels-io';
@@ -10,7 +10,7 @@ import { awaitReady, cluster } from '../_support/daemon-cluster.ts';
 
 type AnyMethod = Method<unknown, unknown>;
 
-/** Methods that nodes without the role of a manager may call. A new one needs checks of its own for what it returns. */
+/** Methods that non-managers may call. A method added here needs its own checks on what it returns. */
 const open = {
   anonymous: ['CertificateAuthority/GetRootCertificate', 'CertificateAuthority/IssueCertificate'],
   worker: [

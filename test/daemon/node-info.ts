@@ -8,7 +8,7 @@ const disk = HostProblem.create({
   impact: HostProblemImpact.ALL_TASKS,
 });
 
-test('a node without contact to the leader says why, as a warning', (t) => {
+test('a node that has no contact with the leader reports the reason as a warning', (t) => {
   const member = { cutOff: 'certificate is not yet valid', problem: '' };
   const problems = problemsOf([disk], { kind: 'active', member });
   t.deepEqual(
@@ -19,7 +19,7 @@ test('a node without contact to the leader says why, as a warning', (t) => {
   t.regex(warningText(problems), /no contact with the leader: certificate is not yet valid; see/);
 });
 
-test('nothing is added with contact, outside a cluster, or if another error explains it', (t) => {
+test('no warning is added if the node has contact, is outside a cluster, or has another error', (t) => {
   const active = (cutOff: string, problem: string) =>
     problemsOf([disk], { kind: 'active', member: { cutOff, problem } });
   t.deepEqual(active('', ''), [disk]);

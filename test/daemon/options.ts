@@ -45,7 +45,7 @@ test('generic resources are given as a number or as names', (t) => {
   for (const wrong of ['gpu', 'gpu=', '=1', 'gpu=1,gpu=2', 'gpu=1,gpu=u', 'gpu=u,gpu=u', 'gpu=a b'])
     t.throws(() => resolveOptions({ 'node-generic-resource': wrong }, {}), {
       code: 'INVALID_ARGUMENT',
-      message: /^--node-generic-resource: .* is not valid: use KIND=NUMBER once for a kind/,
+      message: /^--node-generic-resource: .* is not valid: use KIND=NUMBER once per kind/,
     });
 });
 
@@ -61,7 +61,7 @@ test('flags take precedence over the file, and the file over the defaults', (t) 
   t.is(options.metricsAddress, undefined);
 });
 
-test('invalid options are refused with a one-line error', (t) => {
+test('invalid options are rejected with a one-line error', (t) => {
   const cases: [() => unknown, RegExp][] = [
     [() => parseFlags(['--nope', '1']), /^unknown flag: --nope: see 'tesserad --help'$/],
     [() => parseFlags(['extra']), /^unknown flag: extra: /],
@@ -79,13 +79,13 @@ test('invalid options are refused with a one-line error', (t) => {
     [() => resolveOptions({ 'task-subnet': '10.0.0.0/30' }, {}), /^--task-subnet: /],
     [() => resolveOptions({ 'network-key-period': '9s' }, {}), /^--network-key-period: '9s' /],
     [() => resolveOptions({ 'network-key-period': '31d' }, {}), /^--network-key-period: '31d' /],
-    [() => resolveOptions({ 'network-key-period': '721h' }, {}), /: use 10s to 720h, such as 12h$/],
+    [() => resolveOptions({ 'network-key-period': '721h' }, {}), /: use 10s to 720h, e\.g\. 12h$/],
   ];
   for (const [run, message] of cases)
     t.throws(run, { code: 'INVALID_ARGUMENT', message }, String(message));
 });
 
-test('--help lists every public option, and --version is that of package.json', async (t) => {
+test('--help lists every public option, and --version matches package.json', async (t) => {
   t.is(parseFlags(['--help']).kind, 'help');
   t.is(parseFlags(['--version']).kind, 'version');
   for (const name of ['data-dir', 'containerd', 'metrics', 'cgroup-parent', 'config'])
@@ -135,7 +135,7 @@ test('splitting and joining addresses are inverse', (t) => {
   }
 });
 
-test('the address towards a host without a route is unknown', async (t) => {
+test('the source address for an unroutable host is unknown', async (t) => {
   t.is(await addressTowards('127.0.0.1'), '127.0.0.1');
   // No interface has this name, so the kernel refuses to connect.
   t.is(await addressTowards('fe80::1%absent0'), undefined);

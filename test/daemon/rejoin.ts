@@ -125,7 +125,7 @@ test('a damaged log is not moved if the other managers have no quorum', async (t
   await awaitReady(one, 3);
 });
 
-test('rejoin on the only manager advises to restore a backup', async (t) => {
+test('rejoin on the only manager suggests restoring a backup', async (t) => {
   const [one] = await cluster(t, []);
   await createService(one, 'web');
   await damage(one);

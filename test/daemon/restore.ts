@@ -143,7 +143,7 @@ test('a restore does not bring back permissions revoked after the backup', async
   const stolen = await late.material();
   await late.stop();
   await one.wipe();
-  // Times in certificates have a resolution of one second.
+  // Certificate timestamps have a resolution of one second.
   one.clockShiftMs = 5_000;
   await one.start();
 

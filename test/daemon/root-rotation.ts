@@ -34,7 +34,7 @@ const untilRoot = (daemon: TestDaemon, digest: string): Promise<Cluster> =>
     return now?.rootCa?.digest === digest && now.rootRotation === undefined && now;
   });
 
-/** Whether the manager accepts this certificate: a refused connection is closed at once. */
+/** Whether the manager accepts this certificate: a refused connection is closed immediately. */
 async function isAccepted(daemon: TestDaemon, material: TlsMaterial): Promise<boolean> {
   const [host = '', port = ''] = daemon.address.split(':');
   const socket = connect({
@@ -104,7 +104,7 @@ test('all nodes switch to the new root CA, and certificates of the old one are r
   await awaitReady(one, 5);
 });
 
-/** Waits until these nodes have a certificate of that root. */
+/** Waits until these nodes have a certificate from that root. */
 const untilChanged = (daemon: TestDaemon, digest: string, names: readonly string[]) =>
   poll(`${names.join(', ')} have certificates of the new root`, async () => {
     const list = await nodes(daemon).catch((): readonly Node[] => []);
@@ -118,7 +118,7 @@ test('a CA rotation waits for managers that are down, and completes despite lead
   if (two === undefined || three === undefined || four === undefined) throw new Error('too few');
   await awaitReady(one, 4);
   await awaitVoters(one, 3);
-  // It only knows the old root when it comes back, while all others have certificates of newer ones.
+  // It only knows the old root when it comes back, while all others have certificates from newer ones.
   await three.stop();
   const first = await rotate(two);
   await untilChanged(one, first, ['host1', 'host2', 'host4']);
@@ -173,14 +173,14 @@ test('a cluster restored from a backup made during a CA rotation accepts all wor
   const { address } = one;
   const request = { advertiseAddress: address, listenAddress: address, restorePath };
   await one.call(LocalService.init, InitRequest.create(request));
-  // One has a certificate of the new root, the other only knows the old root.
+  // One has a certificate from the new root, the other only knows the old root.
   await three.start();
   await untilRoot(one, digest);
   t.is((await awaitReady(one, 3)).length, 3);
   t.true(two !== undefined && (await isAccepted(one, await two.material())));
 });
 
-test('the root CA of a new cluster can be rotated at once', async (t) => {
+test('the root CA of a new cluster can be rotated immediately', async (t) => {
   const [one] = await cluster(t, []);
   const digest = await rotate(one);
   t.is((await untilRoot(one, digest)).rootCa?.digest, digest);

@@ -22,7 +22,7 @@ test('systemd is notified when the daemon is ready and when it stops', async (t)
   t.pass();
 });
 
-test('the unit of the daemon is read from its control groups', (t) => {
+test('the systemd unit is read from the cgroups of the daemon', (t) => {
   t.is(unitOf('0::/system.slice/tesserad.service\n'), 'tesserad.service');
   t.is(unitOf('8:pids:/\n1:name=systemd:/system.slice/mine@a.service/main\n'), 'mine@a.service');
   t.is(unitOf('0::/user.slice/session-1.scope\n'), 'tesserad.service');

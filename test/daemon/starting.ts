@@ -1,4 +1,4 @@
-/** What a node answers while it cannot know yet whether it is in a cluster. */
+/** How a node responds before it knows whether it is in a cluster. */
 import test from 'ava';
 import { deferred, silentLogger } from '#lib';
 import { Daemon } from '#daemon/daemon';
@@ -28,7 +28,7 @@ test('before its state is loaded, a node does not claim to be outside a cluster'
   await t.throwsAsync(listNodes(daemon), { code: 'NOT_IN_CLUSTER' });
 });
 
-test('nor does a node that is stopped while it loads its state', async (t) => {
+test('a node that is stopped while loading its state does not claim to be outside a cluster', async (t) => {
   const loaded = deferred<undefined>();
   const daemon = daemonWith(() => loaded.promise);
   const started = daemon.start();
@@ -38,7 +38,7 @@ test('nor does a node that is stopped while it loads its state', async (t) => {
   await t.throwsAsync(listNodes(daemon), { code: 'UNAVAILABLE' });
 });
 
-test('nor one whose state cannot be read', async (t) => {
+test('a node whose state cannot be read does not claim to be outside a cluster', async (t) => {
   const daemon = daemonWith(() => Promise.reject(new Error('input/output error')));
   await daemon.start();
   await t.throwsAsync(listNodes(daemon), {

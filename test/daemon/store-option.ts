@@ -47,7 +47,7 @@ test('an etcd store has endpoints, a prefix and certificate files', (t) => {
   t.is(storeName(far), 'etcd/teams/a');
 });
 
-test('invalid store options are refused with a one-line error', (t) => {
+test('invalid store options are rejected with a one-line error', (t) => {
   const local = { store: 'etcd://localhost' };
   const many = Array.from({ length: 10 }, () => 'localhost').join(',');
   const cases: [Readonly<Record<string, string>>, RegExp][] = [
@@ -77,7 +77,7 @@ test('a password in the address is not repeated in the message', (t) => {
   t.notRegex(error.message, /secret/);
 });
 
-test('a daemon with another store than the cluster is refused', (t) => {
+test('a daemon configured for a different store than the cluster is rejected', (t) => {
   t.notThrows(() => requireSameStore('etcd/a', 'etcd/a'));
   t.throws(() => requireSameStore('raft', 'etcd/a'), {
     code: 'FAILED_PRECONDITION',
@@ -85,7 +85,7 @@ test('a daemon with another store than the cluster is refused', (t) => {
   });
 });
 
-test('the file of --store-auth may have CRLF line ends and any Unicode encoding', async (t) => {
+test('the --store-auth file may have CRLF line endings and any Unicode encoding', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'tessera-store-auth-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'auth');

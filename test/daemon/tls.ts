@@ -84,13 +84,13 @@ test('many simultaneous connections are all served', async (t) => {
   t.is(port.contexts.length, 60);
 });
 
-test('a node that opens connections without end leaves room for the others', async (t) => {
+test('a node that keeps opening connections does not lock out the others', async (t) => {
   const port = await openPort(t, { connectionLimits: { worker: 3, manager: 4 } });
   const worker = await materialOf('w1', NodeRole.WORKER);
   const open = (): grpc.Client => clientOf(t, worker, port.address);
   const clients = [open(), open(), open()];
   for (const client of clients) await listNodes(client);
-  // It would connect again by itself.
+  // Closes a rejected client, which would otherwise reconnect automatically.
   const isServed = async (): Promise<boolean> => {
     const client = open();
     const answer = await listNodes(client).catch(() => undefined);

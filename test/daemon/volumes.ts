@@ -128,7 +128,7 @@ test('the node with the data writes backups into an S3-compatible store, and res
       [...store.objects.keys()].some((key) => /^auto\/db-\d{8}T\d{6}Z\.tar$/.test(key)),
     ),
   );
-  // The credentials are those of the schedule.
+  // Uses the credentials from the schedule.
   t.regex(
     await tsctl('volume', 'backup', 'db', 's3://backups/db.tar.gz'),
     /^s3:\/\/backups\/db\.tar\.gz: \d/,

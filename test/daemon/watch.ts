@@ -10,7 +10,7 @@ const { MANAGER } = NodeRole;
 
 /** The messages of one stream until it ends. */
 class Heard {
-  /** That of the last complete commit. */
+  /** Version of the last complete commit. */
   version = 0;
   readonly messages: WatchResponse[] = [];
   readonly ended: Promise<unknown>;
@@ -41,7 +41,7 @@ class Heard {
   }
 }
 
-test('a watch resumes at another manager without a gap when it loses the leader', async (t) => {
+test('a watch resumes on another manager without a gap when it loses the leader', async (t) => {
   const [one, two, three] = await cluster(t, [MANAGER, MANAGER]);
   if (two === undefined || three === undefined) return t.fail();
   await awaitReady(one, 3);
