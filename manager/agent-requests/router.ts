@@ -70,7 +70,7 @@ type SendToNode = (message: ManagerMessage) => void;
 interface Entry {
   readonly id: string;
   readonly nodeId: string;
-  /** Who waits for the answers; '' = does not matter. */
+  /** The client waiting for the answers; '' = no per-client limit. */
   readonly client: string;
   readonly answers: Channel<AgentAnswer>;
   readonly down: Channel<WorkDown>;
@@ -94,7 +94,7 @@ export class AgentRequestRouter {
     this.#options = options;
     this.#refused = options.metrics.counter(
       'tessera_work_refused_total',
-      'Refused answers of nodes to requests that were not sent to them.',
+      'Node answers rejected because the request was not sent to that node.',
     );
   }
 
@@ -117,7 +117,7 @@ export class AgentRequestRouter {
       if (entry.nodeId === nodeId) this.#finish(entry, this.#unavailable(nodeId, 'is down'));
   }
 
-  /** Aborted with NOT_LEADER when this manager loses leadership; then there is a new one for its next term. */
+  /** Aborted with NOT_LEADER when this manager loses leadership; replaced by a new signal for its next term. */
   get leadership(): AbortSignal {
     return this.#leadership.signal;
   }
@@ -141,8 +141,8 @@ export class AgentRequestRouter {
   }
 
   /**
-   * UNAVAILABLE when the node has no session; LIMIT_EXCEEDED when too many requests are open. Those of one `client` never
-   * take more than half of what the others leave.
+   * UNAVAILABLE when the node has no session; LIMIT_EXCEEDED when too many requests are open. One `client` never
+   * takes more than half of the capacity that the others leave.
    */
   request(nodeId: string, kind: AgentRequestKind, client = ''): AgentExchange {
     const send = this.#nodes.get(nodeId);
@@ -155,7 +155,7 @@ export class AgentRequestRouter {
     if (client !== '' && this.#openOf(client) >= openRequestsMax - this.#entries.size)
       throw new ClusterError(
         'LIMIT_EXCEEDED',
-        'this client follows too many logs: close some, so that others can be served',
+        'this client is following too many logs: close some, so that other clients can be served',
       );
     const { clock, random } = this.#options;
     const id = newId(random);
@@ -264,7 +264,7 @@ export class AgentRequestRouter {
       case 'volumeChunk':
       case 'foundBlobs':
       case 'nodeTaskStats':
-        // When the reader has left, the request is done.
+        // The request is done once the reader has stopped reading.
         await entry.answers.push(body).catch(() => undefined);
         return entry.answers.isClosed;
       case 'done': {

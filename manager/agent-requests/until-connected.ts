@@ -9,8 +9,8 @@ const connectWaitMs: Ms = 3_000;
 const connectPollMs: Ms = 50;
 
 /**
- * Waits until these nodes are connected, without those that are down, or for as long as that should take. NOT_LEADER if this
- * manager loses leadership meanwhile: the nodes connect to the next leader.
+ * Waits until these nodes are connected, ignoring DOWN nodes, for at most `connectWaitMs`. NOT_LEADER if this
+ * manager loses leadership in the meantime: the nodes connect to the next leader.
  */
 export async function untilConnected(
   work: AgentRequestRouter,

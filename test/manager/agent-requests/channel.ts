@@ -1,7 +1,7 @@
 import test from 'ava';
 import { Channel, abortWith } from '#manager/agent-requests/channel';
 
-test('items are delivered in order, and the end after the last one', async (t) => {
+test('items are delivered in order, and the iteration ends after the last one', async (t) => {
   const channel = new Channel<number>(3);
   t.true([1, 2, 3].every((item) => channel.tryPush(item)));
   t.false(channel.tryPush(4), 'full');
@@ -52,7 +52,7 @@ test('an error follows queued items, or replaces them', async (t) => {
   t.deepEqual(await read(aborted), [-1]);
 });
 
-test('writers are released and notified when the reader leaves', async (t) => {
+test('writers are released and notified when the reader stops iterating', async (t) => {
   const channel = new Channel<number>(1);
   let isClosed = false;
   channel.onClose(() => {
@@ -71,7 +71,7 @@ test('writers are released and notified when the reader leaves', async (t) => {
   );
 });
 
-test('leaving ends a pending read', async (t) => {
+test('stopping the iteration ends a pending read', async (t) => {
   const channel = new Channel<number>(1);
   const iterator = channel[Symbol.asyncIterator]();
   const waiting = iterator.next();
@@ -79,7 +79,7 @@ test('leaving ends a pending read', async (t) => {
   t.true((await waiting).done);
 });
 
-test('a signal closes the channel, even if it was aborted before', async (t) => {
+test('a signal closes the channel, even if it was already aborted', async (t) => {
   const controller = new AbortController();
   const one = new Channel<never>(1);
   abortWith(controller.signal, one);

@@ -32,7 +32,7 @@ async function outcome(exchange: AgentExchange): Promise<string> {
   return seen.join(' | ');
 }
 
-test('a node answers a request, and its end ends the answers', async (t) => {
+test('a node answers a request, and the answers end when it is done', async (t) => {
   const { work } = make();
   const worker = new FakeWorker(work, 'n1', (stream) => {
     stream.line('t1', 'one').line('t1', 'two').done();
@@ -42,7 +42,7 @@ test('a node answers a request, and its end ends the answers', async (t) => {
   t.deepEqual(worker.cancelled, []);
 });
 
-test('the error of a node follows its answers', async (t) => {
+test("a node's error is delivered after its answers", async (t) => {
   const { work } = make();
   new FakeWorker(work, 'n1', (stream) => stream.line('t1', 'one').done('no such', 'NOT_FOUND'));
   t.is(await outcome(work.request('n1', listImages)), 'one | no such');
@@ -124,7 +124,7 @@ test('a request to a node without a session fails', (t) => {
   t.false(work.isConnected('n1'));
 });
 
-test('leaving the answers cancels the request on the node', async (t) => {
+test('abandoning the answer stream cancels the request on the node', async (t) => {
   const { work } = make();
   const worker = new FakeWorker(work, 'n1', (stream) => stream.line('t1', 'one'));
   const exchange = work.request('n1', listImages);
@@ -166,7 +166,7 @@ test('the number of open requests is limited', (t) => {
   t.notThrows(() => work.request('n1', listImages));
 });
 
-test('requests of one client leave room for those of others', (t) => {
+test('one client cannot use up the request capacity of other clients', (t) => {
   const { work } = make();
   new FakeWorker(work, 'n1');
   const openAll = (client: string): readonly AgentExchange[] => {
@@ -176,7 +176,7 @@ test('requests of one client leave room for those of others', (t) => {
     });
     t.is(
       refused.message,
-      'this client follows too many logs: close some, so that others can be served',
+      'this client is following too many logs: close some, so that other clients can be served',
     );
     return open;
   };
