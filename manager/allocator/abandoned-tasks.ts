@@ -3,7 +3,7 @@ import type { Node, Task } from '#proto';
 import { isStopped, isWanted } from '../tasks/task-state.ts';
 
 /**
- * Whether the task has been replaced and its node is DOWN: nobody can confirm that it has ended, so
+ * Whether the task has been replaced and its node is DOWN: nobody can confirm that it has exited, so
  * it is not waited for. A stopped task is not abandoned.
  */
 export function isAbandoned(task: Task, node: Node | undefined): boolean {
@@ -16,7 +16,7 @@ const isLeaving = (task: Task): boolean =>
 /** Finds abandoned tasks that still have addresses. */
 export class AbandonedTasks {
   readonly #down = new Set<string>();
-  /** Tasks with addresses that are to stop, by node. */
+  /** Tasks that have addresses and are being stopped, by node. */
   readonly #leaving = new Map<string, Set<string>>();
   readonly #nodeOf = new Map<string, string>();
   /** Found and not returned yet. */
@@ -30,7 +30,7 @@ export class AbandonedTasks {
     return this.#down.has(nodeId);
   }
 
-  /** Returns the tasks that are not abandoned any longer. */
+  /** Returns the tasks that are no longer abandoned. */
   noteNode({ id, status }: Node): Iterable<string> {
     const isDown = status?.state === NodeState.DOWN;
     if (isDown === this.#down.has(id)) return [];
@@ -70,7 +70,7 @@ export class AbandonedTasks {
     if (leaving?.size === 0) this.#leaving.delete(nodeId);
   }
 
-  /** Returns up to `max` of them, each once until the task or its node changes. */
+  /** Returns up to `max` abandoned tasks, each only once until the task or its node changes. */
   take(max: number): readonly string[] {
     const taken: string[] = [];
     for (const taskId of this.#found) {

@@ -5,12 +5,12 @@ import type { SubnetConfig } from '#proto';
 /** Addresses beyond this offset are assigned only on explicit request. */
 const offsetMax = 1 << 24;
 
-/** A slot whose next task is to get the address again. */
+/** A slot that keeps an address for its next task. */
 export interface Keeper {
   readonly slot: string;
-  /** When its last task stopped; Infinity = it has not. */
+  /** When its last task stopped; Infinity = not stopped yet. */
   readonly idleSinceMs: Ms;
-  /** The next task is about to be created, or waits for the address: it is reserved. */
+  /** The next task is about to be created, or is waiting for the address, so the address is reserved. */
   readonly isReserved: boolean;
 }
 
@@ -19,8 +19,8 @@ type Use = 'free' | 'awaited' | 'taken';
 
 /**
  * The addresses of one subnet and their owners. Addresses are numbered by their offset. Automatic
- * assignment takes the next free one after the last, so that a released address is not reused at
- * once.
+ * assignment takes the next free one after the last, so that a released address is not reused
+ * immediately.
  */
 export class AddressPool {
   readonly cidr: Cidr;
@@ -33,11 +33,11 @@ export class AddressPool {
   readonly #owners = new Map<number, string>();
   /** Addresses reserved for the tasks of a service. */
   readonly #reserved = new Map<number, string>();
-  /** Addresses kept for slots. Unless they are reserved, others get them when nothing else is left. */
+  /** Addresses kept for slots. Unless reserved, they go to other owners when no other address is free. */
   readonly #kept = new Map<number, Keeper>();
   /** Number of owned or reserved addresses in the range. */
   #busyCount = 0;
-  /** Those of them that are only reserved for the next task of a slot. */
+  /** How many of the busy addresses are only reserved for the next task of a slot. */
   #awaitedCount = 0;
   #cursor: number;
 
@@ -64,7 +64,7 @@ export class AddressPool {
     return this.capacity - this.#busyCount;
   }
 
-  /** With those reserved for slots: a node can get them, too, since a task cannot run without its node. */
+  /** Free addresses plus those reserved for slots, which a node may take since a task cannot run without its node. */
   get spareCount(): number {
     return this.freeCount + this.#awaitedCount;
   }
@@ -77,7 +77,7 @@ export class AddressPool {
     return formatIpAddress({ family: this.cidr.family, value: this.cidr.base + BigInt(offset) });
   }
 
-  /** undefined if it is not in this subnet, or too far in. */
+  /** undefined if it is not in this subnet, or its offset is not a safe integer. */
   offsetOf(address: string): number | undefined {
     const parsed = parseIpAddress(address);
     if (parsed === undefined || parsed.family !== this.cidr.family) return undefined;
@@ -96,8 +96,8 @@ export class AddressPool {
   }
 
   /**
-   * Assigns the next free address, or else that of the slot that has been idle for longest; undefined if
-   * there is none. `isForNode`: or else one that is reserved for a slot.
+   * Assigns the next free address, or else the address of the longest-idle slot; undefined if
+   * there is none. `isForNode`: as a last resort, takes an address reserved for a slot.
    */
   takeNext(owner: string, isForNode = false): number | undefined {
     if ((isForNode ? this.spareCount : this.freeCount) <= 0) return undefined;
@@ -145,7 +145,7 @@ export class AddressPool {
     return keeper?.isReserved === true && keeper.slot === slot && !this.#isTaken(offset);
   }
 
-  /** Keeps an address for the next task of a slot. Of several slots that had it, the last counts. */
+  /** Keeps an address for the next task of a slot. If several slots had it, the most recent one wins. */
   keep(offset: number, keeper: Keeper): void {
     const present = this.#kept.get(offset);
     const isOlder = present !== undefined && present.idleSinceMs > keeper.idleSinceMs;

@@ -151,7 +151,7 @@ export class AllocatorState {
           for (const { taskId } of decision.grants) this.#noteTask(taskId, tx.get('task', taskId));
           break;
         case 'give-up':
-          // First those that have the addresses, written or not.
+          // The successors first: they hold the addresses, whether or not that was written.
           for (const { taskId } of decision.heirs?.values() ?? [])
             this.#noteTask(taskId, tx.get('task', taskId));
           for (const taskId of decision.taskIds) this.#noteTask(taskId, tx.get('task', taskId));
@@ -192,7 +192,7 @@ export class AllocatorState {
     }
   }
 
-  /** Others than the next task of the slot get their addresses in the next round, once this is known to be written. */
+  /** Only the slot's next task gets a freed address now; others wait a round, until the write is confirmed. */
   #decideGivenUp({ tasksMax }: DecideOptions, decisions: Decision[]): void {
     const all = this.tasks.abandoned.take(tasksMax);
     for (let at = 0; at < all.length; at += grantsPerDecision) {
@@ -278,7 +278,7 @@ export class AllocatorState {
       const gone = [...record.removedNodes];
       record.removedNodes.clear();
       if (given.size + gone.length === 0) continue;
-      // Fewer addresses may be held back.
+      // Fewer addresses may need to be held back for nodes.
       if (given.size > 0) this.networks.noteFreed(networkId);
       decisions.push({ kind: 'hosts', networkId, given, gone });
       this.#inFlight.networks.add(networkId);

@@ -79,7 +79,7 @@ export class Allocator implements LeaderLoop {
     );
     const startedAt = clock.monotonic();
     const state = this.#state;
-    assert(state !== undefined, 'a pass before the start');
+    assert(state !== undefined, 'a pass ran before the initial sync');
     const decisions = state.decide({ newId: () => newId(random), tasksMax: tasksPerPass });
     this.#waitingGauge.set(state.tasks.waitingCount);
     const costMs = clock.monotonic() - startedAt;

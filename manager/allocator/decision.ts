@@ -37,8 +37,8 @@ export type Decision =
     }
   | { readonly kind: 'tasks'; readonly grants: readonly Grant[] }
   /**
-   * Replaced tasks on DOWN nodes: frees their addresses. `heirs`: the next tasks of their slots, by their ids, which
-   * get them in the same write.
+   * Replaced tasks on DOWN nodes: frees their addresses. `heirs`: their slots' next tasks, keyed by replaced task id, which
+   * get the addresses in the same write.
    */
   | {
       readonly kind: 'give-up';

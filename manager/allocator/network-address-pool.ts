@@ -72,7 +72,7 @@ export class NetworkAddressPool {
 
   /**
    * Number of addresses available to tasks and services now, with `nodeCount` nodes that have or may need
-   * one, of which `wantedCount` are served first.
+   * one, of which `wantedCount` are waiting and get theirs first.
    */
   freeFor(nodeCount: number, wantedCount: number): number {
     const kept = this.#keptForNodes(nodeCount - wantedCount);
@@ -163,10 +163,10 @@ export class NetworkAddressPool {
     const held = this.#held.get(owner);
     if (held === undefined) return undefined;
     this.#held.delete(owner);
-    const let4 = this.#v4.offsetOf(held.address);
-    if (let4 !== undefined) this.#v4.release(let4, owner);
-    const let6 = held.addressV6 === '' ? undefined : this.#v6?.offsetOf(held.addressV6);
-    if (let6 !== undefined) this.#v6?.release(let6, owner);
+    const offsetV4 = this.#v4.offsetOf(held.address);
+    if (offsetV4 !== undefined) this.#v4.release(offsetV4, owner);
+    const offsetV6 = held.addressV6 === '' ? undefined : this.#v6?.offsetOf(held.addressV6);
+    if (offsetV6 !== undefined) this.#v6?.release(offsetV6, owner);
     if (owner.startsWith('node/')) this.#nodes.delete(owner.slice(5));
     else if (owner.startsWith('task/')) this.#unplaced.delete(owner.slice(5));
     return held;
@@ -182,7 +182,7 @@ export class NetworkAddressPool {
     }
   }
 
-  /** Keeps addresses for the next task of a slot, as long as others are free. */
+  /** Keeps addresses for the next task of a slot, as long as other addresses are free. */
   keep(addresses: HostAddresses, keeper: Keeper): void {
     for (const [pool, offset] of this.#offsetsOf(addresses)) pool.keep(offset, keeper);
   }
@@ -229,7 +229,7 @@ export class NetworkAddressPool {
     return { kind: 'fixed', v4, v6 };
   }
 
-  /** Whether the address of the task's slot waits for it. */
+  /** Whether the slot's previous address is reserved for this task. */
   #isReservedFor({ last }: AddressRequest): boolean {
     const offset = last && this.#v4.offsetOf(last.address);
     return last !== undefined && offset !== undefined && this.#v4.isReservedFor(offset, last.slot);

@@ -33,7 +33,7 @@ export class NetworkTable {
   readonly routes = new NodeRoutes();
   /** Ids of all nodes. */
   readonly nodes = new Set<string>();
-  /** Those that get no tasks: paused, drained or DOWN. */
+  /** Nodes that accept no tasks: paused, drained or DOWN. */
   readonly #closed = new Set<string>();
   /** Networks without an allocation that have not been refused one. */
   readonly unallocated = new Set<string>();
@@ -159,12 +159,12 @@ export class NetworkTable {
   }
 
   /**
-   * The number of nodes that have an address in the pool, or may need one for a task: all others, unless tasks can run on
-   * one that has.
+   * The number of nodes that have an address in the pool, or may need one for a task. Paused, drained and DOWN nodes
+   * without an address count too, unless a node that accepts tasks already has one.
    */
   nodeCountOf(pool: NetworkAddressPool): number {
     const count = this.nodes.size;
-    // With so much room nothing needs to be held back.
+    // With this many free addresses, nothing needs to be held back.
     if (pool.hasRoomFor(count)) return count;
     let closedCount = 0;
     for (const nodeId of this.#closed) if (pool.hasNode(nodeId)) closedCount++;
@@ -214,7 +214,7 @@ export class NetworkTable {
     ];
   }
 
-  /** Removes and returns the owners waiting for exactly the addresses of this one. */
+  /** Removes and returns the owners waiting for exactly this owner's addresses. */
   waitersFor(networkId: string, owner: Owner): readonly Owner[] {
     const record = this.#records.get(networkId);
     const held = record?.pool?.addressesOf(owner);

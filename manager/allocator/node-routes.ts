@@ -5,7 +5,7 @@ import type { Cidr } from '#lib';
 export class NodeRoutes {
   readonly #byNode = new Map<string, readonly string[]>();
   readonly #counts = new Map<string, number>();
-  /** By text; without default routes. */
+  /** By CIDR string; excludes default routes. */
   readonly #blocks = new Map<string, Cidr>();
 
   /** Returns whether the set of blocked ranges has changed. */

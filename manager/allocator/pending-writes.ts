@@ -1,6 +1,6 @@
 /**
  * Ids of objects being written, by table. Separate sets instead of joined keys: V8 interns every
- * string a set is asked for in a process-wide table, which blocks everything while it grows.
+ * string looked up in a set in a process-wide table, which blocks everything while it grows.
  */
 export class PendingWrites {
   readonly networks = new Set<string>();

@@ -6,7 +6,7 @@ import { portKey } from '../store/network-keys.ts';
 export const dynamicPortMin = 30_000;
 export const dynamicPortMax = 32_767;
 
-/** Published ports and their users: services, and tasks whose nodes have assigned them ports with mode=host. */
+/** Published ports and their users: services, and tasks with node-assigned mode=host ports. */
 export class PublishedPorts {
   readonly #users = new Map<string, Set<string>>();
   readonly #byUser = new Map<string, readonly string[]>();
@@ -83,7 +83,7 @@ export function choosePorts(service: Service, used: PublishedPorts): ChosenPorts
       used.next(port.protocol, (number) => ports.some((one) => one.publishedPort === number));
     if (publishedPort === undefined) {
       error =
-        `all ports of ${dynamicPortMin} to ${dynamicPortMax} are in use:` +
+        `all ports from ${dynamicPortMin} to ${dynamicPortMax} are in use:` +
         ` specify --publish published=`;
       continue;
     }

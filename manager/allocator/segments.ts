@@ -119,9 +119,9 @@ export class Segments {
       (family === 4 ? v4 : [v6]).some((pool) => doCidrsOverlap(pool, block)),
     );
     const shown = inPools.slice(0, shownMax).map(formatCidr).join(', ');
-    const routes = shown === '' ? '' : ` (routes of nodes take ${shown})`;
+    const routes = shown === '' ? '' : ` (node routes cover ${shown})`;
     return (
-      `no subnet of /${length} is left in ${pools}${routes}, ${this.#byNetwork.size} in use:` +
+      `no /${length} subnet is left in ${pools}${routes}, ${this.#byNetwork.size} in use:` +
       ' remove a network, or specify --subnet'
     );
   }

@@ -80,7 +80,7 @@ export class ServiceTable {
           for (const address of one.addresses) pool?.reserve(address, service.id, true);
   }
 
-  /** Ports that a node has assigned to a task with mode=host; empty = none any longer. */
+  /** Ports that a node has assigned to a task with mode=host; empty = the task has released them. */
   noteHostPorts(taskId: string, ports: readonly PortConfig[]): void {
     this.#ports.note(taskId, ports);
   }

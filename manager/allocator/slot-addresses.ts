@@ -10,7 +10,7 @@ import type { NetworkTable } from './network-table.ts';
 interface SlotRecord {
   /** By id. */
   readonly tasks: Map<string, Task>;
-  /** The latest task with addresses. It may be deleted, or have lost them. */
+  /** The latest task with addresses. It may have been deleted, or have lost its addresses. */
   latest: Task | undefined;
   /** How its addresses are kept. */
   keeper: Keeper | undefined;
@@ -20,8 +20,8 @@ interface SlotRecord {
 const isNext = (task: Task): boolean => isWanted(task) && stateOf(task) === TaskState.NEW;
 
 /**
- * The tasks in each slot of the ordered services: the next one gets the addresses of the last.
- * Learned from the stored tasks, also stopped ones.
+ * The tasks in each slot of ordered services: a slot's next task gets the previous task's addresses.
+ * Built from the stored tasks, including stopped ones.
  */
 export class SlotAddresses {
   readonly #networks: NetworkTable;
@@ -38,7 +38,7 @@ export class SlotAddresses {
     return this.#slots.get(serviceId)?.get(slot)?.latest;
   }
 
-  /** The task that waits for the addresses of this one. */
+  /** The task that is waiting for this task's addresses. */
   nextAfter(taskId: string): Task | undefined {
     const record = this.#slotOf.get(taskId);
     return record?.latest?.id === taskId ? [...record.tasks.values()].find(isNext) : undefined;
@@ -66,7 +66,7 @@ export class SlotAddresses {
     this.#keep(record, serviceOf(task.serviceId));
   }
 
-  /** Releases the addresses of slots that the service has no longer. */
+  /** Releases the addresses of slots that the service no longer has. */
   noteService(serviceId: string, service: Service | undefined): void {
     const slots = this.#slots.get(serviceId);
     if (slots === undefined) return;
@@ -129,7 +129,7 @@ function isAwaited({ tasks, latest }: SlotRecord, service: Service | undefined):
   return !isGivenUp(members, last, restartConfigOf(service?.spec?.task));
 }
 
-/** Names the slot within the cluster. */
+/** A cluster-wide id for the slot. */
 export function slotIdOf({ serviceId, slot }: Task): string {
   return `${serviceId}/${slot}`;
 }

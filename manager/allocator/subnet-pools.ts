@@ -43,7 +43,7 @@ export class SubnetPool {
 
   constructor(pools: readonly Cidr[], length: number) {
     const [first] = pools;
-    assert(first !== undefined, 'a pool of no subnets');
+    assert(first !== undefined, 'there are no address pools');
     this.#pools = pools;
     this.#length = length;
     this.#base = first.base;
@@ -51,13 +51,13 @@ export class SubnetPool {
 
   /**
    * The next free subnet according to `conflictWith`; undefined if there is none. Conflicting
-   * ranges are skipped at once, however large.
+   * ranges are skipped in one step, however large.
    */
   next(conflictWith: (cidr: Cidr) => Cidr | undefined): Cidr | undefined {
     // One full round: the rest of the current pool, the others, the start of the current one.
     for (let round = 0; round <= this.#pools.length; round++) {
       const pool = this.#pools[this.#at];
-      assert(pool !== undefined, 'the cursor stands in a pool');
+      assert(pool !== undefined, 'the cursor is outside the pools');
       const found = this.#search(pool, conflictWith);
       if (found !== undefined) {
         this.#base = cidrEnd(found) + 1n;

@@ -14,7 +14,7 @@ interface Held {
   readonly networkIds: readonly string[];
 }
 
-interface Place extends AddressRequest {
+interface NetworkRequest extends AddressRequest {
   readonly networkId: string;
 }
 
@@ -29,7 +29,7 @@ export class TaskTable {
   readonly #held = new Map<string, Held>();
   /** NEW tasks to be processed. */
   readonly pending = new Map<string, Task>();
-  /** Those of them that are bound to a node. */
+  /** The pending tasks that are bound to a node. */
   readonly #pendingOnNode = new Set<string>();
   /** NEW tasks without a free address; also in the waiters of their networks. */
   readonly #waiting = new Map<string, { task: Task; readonly networkId: string }>();
@@ -71,7 +71,7 @@ export class TaskTable {
     if (isDue) this.retry(task.id);
   }
 
-  /** Its node may run the tasks that are to stop there: no task waits for their addresses. */
+  /** The node is back and may still run these stopping tasks: retries the tasks waiting for their addresses. */
   noteNodeBack(taskIds: Iterable<string>): void {
     for (const taskId of taskIds)
       for (const networkId of this.#held.get(taskId)?.networkIds ?? [])
@@ -111,23 +111,23 @@ export class TaskTable {
   allocate(task: Task): Outcome {
     this.pending.delete(task.id);
     const networks: NetworkAddress[] = [];
-    for (const place of this.#placesOf(task)) {
-      const taken = this.#take(task, place);
+    for (const request of this.#requestsOf(task)) {
+      const taken = this.#take(task, request);
       if (taken.kind === 'taken') {
-        networks.push({ networkId: place.networkId, ...taken.addresses });
+        networks.push({ networkId: request.networkId, ...taken.addresses });
         continue;
       }
       // No other task could have used them, so none needs a retry.
       for (const { networkId } of networks)
         this.#networks.pool(networkId)?.release(`task/${task.id}`);
-      this.#wait(task, place, taken);
-      return { kind: 'waits', error: this.#textOf(task, place, taken) };
+      this.#wait(task, request, taken);
+      return { kind: 'waits', error: this.#errorOf(task, request, taken) };
     }
     this.#hold(task, networks);
     return { kind: 'granted', grant: { taskId: task.id, networks } };
   }
 
-  /** Assigns the addresses of an abandoned task to the next task of its slot, if that waits for them. */
+  /** Assigns an abandoned task's addresses to its slot's next task, if one is waiting for them. */
   succeed(taskId: string): Grant | undefined {
     const next = this.#services.slots.nextAfter(taskId);
     const latest = next && this.#services.slots.latestOf(next.serviceId, next.slot);
@@ -142,13 +142,13 @@ export class TaskTable {
 
   /** The networks the task attaches to. */
   networkIdsOf(task: Task): readonly string[] {
-    return this.#placesOf(task).map(({ networkId }) => networkId);
+    return this.#requestsOf(task).map(({ networkId }) => networkId);
   }
 
-  #placesOf(task: Task): readonly Place[] {
+  #requestsOf(task: Task): readonly NetworkRequest[] {
     const { serviceId } = task;
     const latest = this.#services.slots.latestOf(serviceId, task.slot);
-    const places: Place[] = attachmentsOf(task.spec).map(({ network, addresses }) => {
+    const requests: NetworkRequest[] = attachmentsOf(task.spec).map(({ network, addresses }) => {
       const last = latest?.networks.find(({ networkId }) => networkId === network);
       return {
         networkId: network,
@@ -157,28 +157,28 @@ export class TaskTable {
         last: last && { slot: slotIdOf(task), address: last.address, addressV6: last.addressV6 },
       };
     });
-    if (!publishesThroughIngress(this.#services.get(serviceId))) return places;
+    if (!publishesThroughIngress(this.#services.get(serviceId))) return requests;
     const networkId = this.#networks.ingressId;
-    return [...places, { networkId, serviceId, address: '' }];
+    return [...requests, { networkId, serviceId, address: '' }];
   }
 
-  #take(task: Task, place: Place): AddressResult {
-    const pool = this.#networks.pool(place.networkId);
+  #take(task: Task, request: NetworkRequest): AddressResult {
+    const pool = this.#networks.pool(request.networkId);
     if (pool === undefined)
-      return { kind: 'exhausted', text: this.#networks.unavailableReason(place.networkId) };
-    const isSame = place.address === '' && place.last !== undefined;
+      return { kind: 'exhausted', text: this.#networks.unavailableReason(request.networkId) };
+    const isSame = request.address === '' && request.last !== undefined;
     const awaited = isSame ? this.#awaitedOf(task) : undefined;
     const address = awaited && pool.addressesOf(awaited)?.address;
     if (awaited !== undefined && address !== undefined)
       return { kind: 'occupied', address, owner: awaited };
     // A task bound to a node gets its address after the node.
     const isPlaced = task.nodeId !== '' && (!pool.isOverlay || pool.hasNode(task.nodeId));
-    if (!isPlaced) return pool.takeForTask(task.id, place, this.#networks.nodeCountOf(pool));
-    return pool.take(`task/${task.id}`, place);
+    if (!isPlaced) return pool.takeForTask(task.id, request, this.#networks.nodeCountOf(pool));
+    return pool.take(`task/${task.id}`, request);
   }
 
   /**
-   * The task before it in its slot, if that is about to stop and the task needs its addresses: it
+   * The slot's previous task, if it is about to stop and this task should wait for its addresses: this task
    * could not run earlier anyway.
    */
   #awaitedOf({ id, serviceId, slot, desiredState }: Task): Owner | undefined {
@@ -189,17 +189,21 @@ export class TaskTable {
     return desiredState < TaskState.RUNNING || isLost ? `task/${latest.id}` : undefined;
   }
 
-  #textOf(task: Task, place: Place, taken: Exclude<AddressResult, { kind: 'taken' }>): string {
+  #errorOf(
+    task: Task,
+    request: NetworkRequest,
+    taken: Exclude<AddressResult, { kind: 'taken' }>,
+  ): string {
     if (taken.kind === 'exhausted') return taken.text;
-    const name = this.#networks.nameOf(place.networkId);
+    const name = this.#networks.nameOf(request.networkId);
     const address = `${name}: address ${taken.address}`;
     if (taken.owner === 'outside') return `${address} is not in its subnets`;
     const [kind = '', id = ''] = taken.owner.split('/');
     if (taken.owner === this.#awaitedOf(task))
-      return `${address} is free when task ${id} has stopped`;
+      return `${address} becomes free when task ${id} stops`;
     const who = kind === 'service' ? `service ${this.#services.get(id)?.spec?.name ?? id}` : '';
     const owner = who || (id === '' ? `the ${kind}` : `${kind} ${id}`);
-    return `${address} is that of ${owner}`;
+    return `${address} belongs to ${owner}`;
   }
 
   #refresh(task: Task): void {
@@ -209,7 +213,7 @@ export class TaskTable {
 
   #wait(
     task: Task,
-    { networkId, address, last }: Place,
+    { networkId, address, last }: NetworkRequest,
     taken: Exclude<AddressResult, { kind: 'taken' }>,
   ): void {
     const owner: Owner = `task/${task.id}`;

@@ -31,7 +31,7 @@ export class Waiters {
     else owners.add(owner);
   }
 
-  /** Is retried before others, whenever an address is released: it may get one that counts as used. */
+  /** The owner is retried first whenever an address is released: it may get one that counts as used. */
   addFirst(owner: Owner): void {
     this.#first.add(owner);
   }

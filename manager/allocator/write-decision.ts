@@ -229,7 +229,7 @@ function writeGrants(tx: WriteTransaction, grants: readonly Grant[], nowMs: Ms):
   for (const task of tasks) tx.update('task', task);
 }
 
-/** If its node is back, the task keeps its addresses and reports its own end. */
+/** If its node is back, the task keeps its addresses and reports its own exit. */
 function writeGivenUp(
   tx: WriteTransaction,
   { taskIds, heirs }: Extract<Decision, { kind: 'give-up' }>,
@@ -241,7 +241,7 @@ function writeGivenUp(
     if (task === undefined || !isAbandoned(task, tx.get('node', task.nodeId))) continue;
     const grant = heirs?.get(taskId);
     const heir = grant && granted(tx, check, grant, nowMs, taskId);
-    // Otherwise the next round finds the task again, with another heir or none.
+    // Otherwise the next round finds the task again, with a different successor or none.
     if (grant !== undefined && heir === undefined) continue;
     tx.update('task', { ...task, networks: [] });
     if (heir !== undefined) tx.update('task', heir);

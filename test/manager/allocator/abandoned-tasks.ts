@@ -1,4 +1,4 @@
-/** Tasks whose addresses are released although their end was never reported. */
+/** Tasks whose addresses are released although their exit was never reported. */
 import test from 'ava';
 import { writeDecision } from '#manager/allocator/write-decision';
 import { AbandonedTasks } from '#manager/allocator/abandoned-tasks';
@@ -32,7 +32,7 @@ test('abandoned tasks are found in any order of events, and reported once', (t) 
   t.deepEqual(found.take(10), []);
 });
 
-test('a task that is wanted, has ended, has no addresses, was deleted or is reachable again is not abandoned', (t) => {
+test('a task that should run, has exited, has no addresses, was deleted or is reachable again is not abandoned', (t) => {
   const found = new AbandonedTasks();
   found.noteNode(node(NodeState.DOWN));
   found.noteTask(task('wanted', { desiredState: TaskState.RUNNING }));

@@ -37,7 +37,7 @@ type Move =
       readonly at: number;
       readonly of: number;
       readonly slot: number;
-      /** It waits for the task before it to stop. */
+      /** The task is waiting for its predecessor to stop. */
       readonly isReady: boolean;
     }
   | { readonly kind: 'step' | 'remove' | 'unwanted'; readonly at: number }
@@ -331,7 +331,7 @@ class Bench {
   }
 }
 
-/** With one free address, a service can get it, but not a task: the node of the task would have none. */
+/** With one free address, a service can get it, but not a task: the task's node would have none. */
 const lastAddress: readonly Move[] = [
   { kind: 'task', at: 0, of: 0, slot: 3, isReady: false },
   { kind: 'round', written: 99 },

@@ -154,14 +154,14 @@ test('the replacement of a task on a lost node gets its address', async (t) => {
 });
 
 for (const historyLimit of [5, 1])
-  test(`a new leader knows the addresses of stopped tasks, with a history of ${historyLimit}`, async (t) => {
+  test(`a new leader knows the addresses of stopped tasks, with a history limit of ${historyLimit}`, async (t) => {
     const world = await worldOf(1);
     const spec = ClusterSpec.create({ name: 'default', taskHistoryLimit: historyLimit });
     await world.write((tx) => tx.create('cluster', Cluster.create({ id: 'c', spec })));
     await world.createService(ordered(2));
     await world.untilRunning('db', 2);
     const first = addressesOf(world);
-    // The first replacement has a new leader, the second has one between the end and the next task.
+    // The leader changes before the first replacement, and again between the second exit and its replacement.
     for (const isIdle of [false, true]) {
       const { id } = inSlot(world, 1);
       if (!isIdle) await world.resign();
@@ -296,7 +296,7 @@ test('in a full network a slot gets its address again, however many others wait 
   t.deepEqual(world.store.view(networkFaults), []);
 });
 
-test('the slots of a full network move to a node that has joined: it gets the address of one of them', async (t) => {
+test('the slots of a full network move to a new node, which gets one of their addresses', async (t) => {
   const world = await worldOfFive();
   await world.createService(ordered(4));
   await world.untilRunning('db', 4);
@@ -311,7 +311,7 @@ test('the slots of a full network move to a node that has joined: it gets the ad
   t.deepEqual(world.store.view(networkFaults), []);
 });
 
-test('a leader that fails after any write leaves the address of a lost task to the next of its slot', async (t) => {
+test('a leader that fails after any write still hands the address of a lost task to the next task in its slot', async (t) => {
   for (let writes = 1; writes <= 8; writes++) {
     let left = Infinity;
     const fate = (): ProposalFate => (left-- > 0 ? 'commit' : 'reject');
@@ -362,13 +362,13 @@ test('a task that does not stop delays its successor by a minute, which then get
   t.deepEqual(world.running('db'), []);
   const next = world.tasks('db').find(({ id }) => id !== old?.id);
   const address = `network ov: address ${old?.networks[0]?.address}`;
-  t.is(next?.status?.error, `${address} is free when task ${old?.id} has stopped`);
+  t.is(next?.status?.error, `${address} becomes free when task ${old?.id} stops`);
   await world.untilRunning('db', 1, 20_000);
   t.not(inSlot(world, 1).networks[0]?.address, old?.networks[0]?.address);
   t.deepEqual(world.store.view(networkFaults), []);
 });
 
-test('an update waits for a task that takes long to stop, and does not fail', async (t) => {
+test('an update waits for a task that is slow to stop, and does not fail', async (t) => {
   const world = await worldOf(2);
   await world.createService(ordered(2, { task: { isAtMostOne: true } }));
   await world.untilRunning('db', 2);
@@ -383,7 +383,7 @@ test('an update waits for a task that takes long to stop, and does not fail', as
   );
 });
 
-test('the ingress network gives any address, at once', async (t) => {
+test('the ingress network assigns any free address, without waiting', async (t) => {
   const world = await worldOf(1);
   const ports = [PortConfig.create({ targetPort: 80, publishedPort: 8080 })];
   const endpoint = EndpointSpec.create({ ports });

@@ -93,7 +93,7 @@ test('a service with the endpoint mode dnsrr has no virtual IP', async (t) => {
 test('an exhausted network reports its usage and recovers when an address is released', async (t) => {
   const world = await aWorld(1);
   await addNetwork(world, 'ov', { subnets: tiny });
-  // Five addresses besides the gateway: one virtual IP, one of the node, three for tasks.
+  // Five addresses besides the gateway: one virtual IP, one for the node, three for tasks.
   await world.createService(aServiceOf('web', on('ov', { replicas: 5 })));
   await world.untilRunning('web', 3);
   const waiting = () => world.tasks('web').filter(({ status }) => status?.state === TaskState.NEW);
@@ -257,7 +257,7 @@ test('a slot keeps its fixed address, and no other task gets it', async (t) => {
   t.deepEqual(world.store.view(networkFaults), []);
 });
 
-test('the replacement of a task on a lost node takes over its address for good', async (t) => {
+test('the replacement of a task on a lost node takes over its address permanently', async (t) => {
   const world = await aWorld(2);
   await addNetwork(world, 'ov');
   const faults: string[] = [];
@@ -413,7 +413,7 @@ test('subnets avoid the routes of nodes, and conflicts are named', async (t) => 
   await setRoutes(['10.0.0.0/8']);
   await addNetwork(world, 'b');
   const text =
-    'no subnet of /24 is left in 10.0.0.0/8 (routes of nodes take 10.0.0.0/8), 1 in use:' +
+    'no /24 subnet is left in 10.0.0.0/8 (node routes cover 10.0.0.0/8), 1 in use:' +
     ' remove a network, or specify --subnet';
   await world.clock.until(
     () => network(world, 'b')?.error === text,
