@@ -107,7 +107,7 @@ export class AgentSession implements StatusSource {
     this.send(ManagerMessage.create({ body: { kind: 'session', session } }));
   }
 
-  /** Whether the change of the node concerns its agent: spec or role, not status. */
+  /** Whether the node changed in a way that affects its agent: spec or role, not status. */
   isChanged(node: Node): boolean {
     return !isSameNode(this.#sentNode, node);
   }

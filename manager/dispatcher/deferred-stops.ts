@@ -37,7 +37,7 @@ export interface DeferredStopsOptions {
 
 /**
  * Defers the stop of a task until no host routes traffic to it: until every agent of its networks has
- * applied the change or is given up, but at most for `stopDelayMaxMs`. Disconnected agents count too,
+ * applied the change or is considered lost, but for at most `stopDelayMaxMs`. Disconnected agents count too,
  * because their hosts keep routing as before.
  */
 export class DeferredStops {
@@ -99,7 +99,7 @@ export class DeferredStops {
   }
 
   /**
-   * The changes of a network were published. `sequences`: the number of the message, by agent. `away`:
+   * The changes of a network were published. `sequences`: the message's sequence number, by agent. `away`:
    * disconnected agents of the network, which get the changes when they reconnect.
    */
   published(
@@ -137,7 +137,7 @@ export class DeferredStops {
     for (const message of sent) this.#add(this.#missed, agent, message);
   }
 
-  /** The agent has reconnected: the message with this sequence completes all that it has missed. */
+  /** The agent has reconnected: the message with this sequence covers everything it has missed. */
   reconnected(agent: string, sequence: number): void {
     const missed = this.#missed.get(agent) ?? [];
     this.#missed.delete(agent);
@@ -152,7 +152,7 @@ export class DeferredStops {
     for (const { publication } of all) this.#appliedBy(agent, publication);
   }
 
-  /** The task has ended, or should keep running: true when its stop was deferred. */
+  /** The task has exited, or should keep running. Returns whether its stop was deferred. */
   cancel(taskId: string): boolean {
     const stop = this.#stops.get(taskId);
     if (stop !== undefined) this.#end(stop, 'gone');

@@ -16,7 +16,7 @@ export function dispatcherMetrics(metrics: Metrics): DispatcherMetrics {
     ),
     refused: metrics.counter(
       'tessera_dispatcher_refused_total',
-      'Refused reports, registrations and calls of agents.',
+      'Agent reports, registrations and calls that were rejected.',
       ['reason'],
     ),
   };

@@ -60,7 +60,7 @@ export class Dispatcher {
   #limit: RegistrationLimit;
   #statuses: StatusCollector | undefined;
   #subscription: Subscription | undefined;
-  /** The agent is about to restart: its node does not become DOWN meanwhile. */
+  /** The agent is about to restart: its node is not marked DOWN in the meantime. */
   readonly expectRestart = (nodeId: string): void => this.#liveness.excuse(nodeId);
 
   constructor(options: DispatcherOptions) {
@@ -350,7 +350,7 @@ export class Dispatcher {
     this.#flush.fireWithin(coalesceMs);
   }
 
-  /** The stop of the task may now be sent to its agent. */
+  /** The task's stop may now be sent to its agent. */
   #released(taskId: string): void {
     const task = this.#options.store.view((tx) => tx.get('task', taskId));
     if (task !== undefined) this.#mark(task.nodeId, taskId);

@@ -2,12 +2,12 @@ import type { Clock, Ms } from '#lib';
 import { withDeadline } from '#lib';
 
 const deadlineMs: Ms = 5_000;
-/** Heartbeats of a session that wait for the proof. */
+/** Maximum heartbeats per session that wait for leadership to be confirmed. */
 const waitingMax = 16;
 
 /**
- * Until when it is certain that no other manager led: a majority has confirmed this leader since. One check at a time serves
- * all sessions.
+ * The latest time up to which no other manager can have been leader, because a majority confirmed this leader after
+ * it. One check runs at a time and serves all sessions.
  */
 export class LeaderProof {
   readonly clock: Clock;
@@ -20,7 +20,7 @@ export class LeaderProof {
     this.#confirm = confirm;
   }
 
-  /** Monotonic. Starts a check, whose result the next call returns. */
+  /** On the monotonic clock. Starts a check, whose result a later call returns. */
   provenMs(): Ms {
     if (!this.#isChecking) void this.#check();
     return this.#provenMs;
@@ -45,7 +45,7 @@ export class NumberedHeartbeats {
   #waiting: readonly { readonly sequence: number; readonly atMs: Ms }[] = [];
   #proven = 0;
 
-  /** The highest number that came in before the leader was last confirmed; 0 = none, or not asked for. */
+  /** The highest sequence number received before leadership was last confirmed; 0 = none, or not requested. */
   take(sequence: number, proof: LeaderProof): number {
     if (sequence === 0) return 0;
     const provenMs = proof.provenMs();

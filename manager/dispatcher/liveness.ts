@@ -2,17 +2,17 @@ import type { Clock, Ms, Timer } from '#lib';
 
 interface Watched {
   graceMs: Ms;
-  /** Applies from the next message on: until then the node may not know it. */
+  /** Applies from the next message on: until then the node may not know the new period. */
   nextGraceMs: Ms;
   lastSeenAt: Ms;
-  /** May be silent until then. */
+  /** The node may be silent until this time. */
   excusedUntil: Ms;
   dueAt: Ms;
   timer: Timer;
 }
 
 /**
- * A check that runs this much late, ms, means that this process was stalled: messages may be
+ * A check that runs late by more than this (ms) means that this process was stalled: messages may be
  * unread, so the node gets another third of its grace period.
  */
 const stallMs = 200;
@@ -71,7 +71,7 @@ export class Liveness {
     watched.graceMs = Math.max(watched.graceMs, graceMs);
   }
 
-  /** The node restarts its agent: it may be silent for two minutes, once, until the next `watch`. */
+  /** The node's agent is restarting: it may be silent for two minutes, once, until the next `watch`. */
   excuse(nodeId: string): void {
     const watched = this.#watched.get(nodeId);
     if (watched !== undefined) watched.excusedUntil = this.#clock.monotonic() + restartMs;

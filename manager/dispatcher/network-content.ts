@@ -78,8 +78,8 @@ function withoutPort(address: string): string {
 export const hasIpv6 = (node: Node | undefined): boolean => node?.description?.isIpv6Off !== true;
 
 /**
- * The address for packets from other nodes. They write it into scripts and rules, so whatever the node has reported, it is
- * an IP address or empty.
+ * The address for packets from other nodes. They write it into scripts and rules, so it is always an IP address or
+ * empty, whatever the node reported.
  */
 export function dataPathAddress(node: Node | undefined): string {
   const address = node?.description?.dataPathAddress || withoutPort(node?.status?.address ?? '');

@@ -29,7 +29,7 @@ export interface NetworkFeedOptions {
   readonly metrics: Metrics;
   /** There are changes: call `flush` within this time. */
   readonly wake: (delayMs: Ms) => void;
-  /** The stop of the task may now be sent to its agent. */
+  /** The task's stop may now be sent to its agent. */
   readonly release: (taskId: string) => void;
 }
 
@@ -40,7 +40,7 @@ const urgentMs: Ms = 1;
 /** Other changes are collected for longer the more agents there are: 1 ms per 10 agents ... */
 const agentsPerMs = 10;
 /** ... up to this. */
-const patientMaxMs: Ms = 50;
+const batchDelayMaxMs: Ms = 50;
 
 /**
  * Publishes to every agent the networks its node uses, in numbered messages, and defers the stop of
@@ -76,7 +76,7 @@ export class NetworkFeed {
     this.#index = new NetworkIndex({
       changed: (network, canWait) => {
         this.#changed.add(network);
-        options.wake(canWait ? this.#patientMs : urgentMs);
+        options.wake(canWait ? this.#batchDelayMs : urgentMs);
       },
       moved: (nodeId, networkId) => this.#move(nodeId, networkId),
       ingressChanged: (networkId) => {
@@ -86,7 +86,7 @@ export class NetworkFeed {
     });
   }
 
-  /** Resolves once networks can be published. Rejects if `stop` is called before. */
+  /** Resolves once networks can be published. Rejects if `stop` is called first. */
   get ready(): Promise<void> {
     return this.#building;
   }
@@ -229,8 +229,8 @@ export class NetworkFeed {
     for (const { id } of changed) this.#published(id);
   }
 
-  get #patientMs(): Ms {
-    return Math.max(urgentMs, Math.min(patientMaxMs, this.#followers.size / agentsPerMs));
+  get #batchDelayMs(): Ms {
+    return Math.max(urgentMs, Math.min(batchDelayMaxMs, this.#followers.size / agentsPerMs));
   }
 
   #published(networkId: string): void {

@@ -12,7 +12,7 @@ const none: readonly string[] = [];
 export class PayloadSet {
   /** By task id. */
   readonly #used = new Map<string, readonly string[]>();
-  /** Number of tasks by id of the secret or config. */
+  /** Number of tasks, by secret or config id. */
   readonly #users = new Map<string, number>();
   readonly #sent = new Set<string>();
   /** Ids whose number of users has changed. */
@@ -23,7 +23,7 @@ export class PayloadSet {
     for (const all of [this.#used, this.#users, this.#sent, this.#changed]) all.clear();
   }
 
-  /** The present state of a task; undefined if the agent does not have it. */
+  /** Records a task's current state; undefined if the agent does not have it. */
   note(taskId: string, task: Task | undefined): void {
     const before = this.#used.get(taskId) ?? none;
     const now = task === undefined ? none : filesOfTask(task);

@@ -86,14 +86,14 @@ function checkedDescription(description: NodeDescription | undefined): NodeDescr
   if (hostname.length > hostnameLengthMax || /[\s\p{Cc}]/u.test(hostname))
     throw new ClusterError(
       'INVALID_ARGUMENT',
-      `invalid host name of the node: use at most ${hostnameLengthMax} printable characters`,
+      `invalid node host name: use at most ${hostnameLengthMax} printable characters`,
     );
   const isKey = ({ publicKey, port }: TunnelKey): boolean =>
     publicKey.length === tunnelKeyBytes && port >= 1 && port <= 65_535;
   if (description.tunnelKeys.length > tunnelKeysMax || !description.tunnelKeys.every(isKey))
     throw new ClusterError(
       'INVALID_ARGUMENT',
-      `invalid tunnel keys of the node: send at most ${tunnelKeysMax}, each of ${tunnelKeyBytes} bytes with a port`,
+      `invalid node tunnel keys: send at most ${tunnelKeysMax}, each of ${tunnelKeyBytes} bytes with a port`,
     );
   const bytes = NodeDescription.encode(description).length;
   if (bytes > descriptionBytesMax)

@@ -99,7 +99,7 @@ class Inbox {
     this.#input = input;
     this.#failed = failed;
     socket.on('data', (piece: Uint8Array) => this.#take(piece));
-    // Messages received before are processed first.
+    // Messages already received are processed first.
     socket.on('close', () => {
       this.#isClosed = true;
       inboxes.add(this);

@@ -58,7 +58,7 @@ export class StatusCollector {
     );
     this.#refused = metrics.counter(
       'tessera_dispatcher_refused_total',
-      'Refused reports, registrations and calls of agents.',
+      'Agent reports, registrations and calls that were rejected.',
       ['reason'],
     );
   }

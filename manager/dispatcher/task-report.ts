@@ -21,13 +21,13 @@ const reportable: ReadonlySet<number> = new Set([
   TaskState.REJECTED,
 ]);
 
-/** Why a whole batch is refused; undefined when it is valid. */
+/** Why a whole batch is rejected; undefined when it is valid. */
 export function batchFault({ updates }: StatusBatch): string | undefined {
   if (updates.length <= batchUpdatesMax) return undefined;
   return `a batch of ${updates.length} statuses is too large: send at most ${batchUpdatesMax}`;
 }
 
-/** Why a report is refused, as a metric label; undefined when it is valid. */
+/** Why a report is rejected, as a metric label; undefined when it is valid. */
 export function reportFault(
   task: Task | undefined,
   status: TaskStatus | undefined,
@@ -77,7 +77,7 @@ function withPrintableChecks(container: ContainerStatus): ContainerStatus {
   return { ...container, health: clean(health), readiness: clean(readiness) };
 }
 
-/** The result of merging a report; `stale`: an earlier state, a repetition, or the task has already ended. */
+/** The result of merging a report; `stale`: an earlier state, a duplicate, or the task has already finished. */
 export type MergedReport =
   | { readonly kind: 'new'; readonly status: TaskStatus }
   | { readonly kind: 'stale' }

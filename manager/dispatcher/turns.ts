@@ -13,7 +13,7 @@ export const notifiedPerTurn = 100;
 /** Maximum agents served in one turn of the event loop. */
 const perTurnDefault = 200;
 
-/** Does `act` for each item: some at once, the others in later turns of the event loop, as `KeyedWorkQueue` does. */
+/** Calls `act` for each item: some immediately, the rest in later turns of the event loop, as `KeyedWorkQueue` does. */
 export function inTurns<T>(
   clock: Clock,
   items: Iterable<T>,

@@ -47,7 +47,7 @@ const stop = (own: TestDispatcher, id: string, desiredState: TaskState = TaskSta
 const isStopSent = (agent: FakeAgent, id = 't1'): boolean =>
   (agent.tasks.get(id)?.desiredState ?? TaskState.REMOVE) > TaskState.COMPLETE;
 
-/** Waits until the agent of the task has got the stop; returns how long that took, ms. */
+/** Waits until the task's agent has received the stop; returns how long that took, ms. */
 async function delayOfStop(own: TestDispatcher, agent: FakeAgent, id = 't1'): Promise<number> {
   const beganAt = own.clock.monotonic();
   await own.clock.until(() => isStopSent(agent, id), 10_000, 'the stop is sent');

@@ -18,7 +18,7 @@ const body = fc.record({
 });
 const head = fc.record({ sequence: fc.nat(), isFull: fc.boolean(), isContinued: fc.boolean() });
 
-test('a message with a shared body is encoded as by its codec', (t) => {
+test('a message with a shared body has the same encoding as its codec produces', (t) => {
   fc.assert(
     fc.property(body, fc.array(head, { minLength: 1, maxLength: 3 }), (lists, heads) => {
       const shared = NetworkChanges.create(lists);

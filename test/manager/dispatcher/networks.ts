@@ -222,7 +222,7 @@ test('what a node reports as its address reaches other nodes only if it is an IP
   }
 });
 
-test('a task that has started can be found, although it serves no clients yet', async (t) => {
+test('a task that has started is discoverable, although it serves no clients yet', async (t) => {
   const own = await made((tx) => tx.create('task', onNetworks('t1', ['a'])));
   const agent = await own.join('n1');
   const endpointIn = async (state: TaskState, desiredState: TaskState = TaskState.RUNNING) => {

@@ -136,7 +136,7 @@ test('an invalid message ends the connection', async (t) => {
   t.deepEqual(got, ['closed']);
 });
 
-/** A clock whose slices end after every message, and run when the test wants. */
+/** A clock whose slices end after every message, and run only when the test triggers them. */
 function slowInboxes(): { inboxes: Inboxes; run: () => void } {
   const due: (() => void)[] = [];
   let time = 0;

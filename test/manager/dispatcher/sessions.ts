@@ -112,7 +112,7 @@ test('a registration may take longer than the grace period', async (t) => {
   const agent = new FakeAgent(own.dispatcher, 'n1').hello();
   await own.clock.until(() => agent.infos.length > 0, 2_000, 'it is registered');
   t.true(agent.isOpen);
-  // From then on the grace is the usual one.
+  // From then on the normal grace period applies.
   agent.beat(own.clock);
   await own.clock.advance(2_000);
   agent.silence();
@@ -320,7 +320,7 @@ test('the heartbeat period increases with the size of the cluster', (t) => {
   t.is(heartbeatPeriodMs(100, 300), 200);
 });
 
-test('a status of another node does not disturb a session', async (t) => {
+test('adding and removing another node does not affect a session', async (t) => {
   const own = await makeTestDispatcher();
   const agent = await own.join('n1');
   await own.store.update((tx) => tx.create('node', aNode('n4')));

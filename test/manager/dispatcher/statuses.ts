@@ -167,7 +167,7 @@ test('an error after STARTING is FAILED, even if reported as REJECTED', async (t
   t.like(statusOf(own, 'a'), { state: FAILED, error: 'boom' });
 });
 
-test('the time of a report is corrected, and long texts are truncated', async (t) => {
+test('the time of a report is corrected, and long strings are truncated', async (t) => {
   const own = await withTasks(['a']);
   const agent = await own.join('n1');
   const now = own.clock.now();
@@ -198,7 +198,7 @@ for (const [name, aheadMs] of [
     agent.report('a', RUNNING, { changedAtMs: runningAtMs, runningAtMs });
     await own.clock.advance(20_000);
     const changedAtMs = runningAtMs + 2_000;
-    // The start of the second one was never reported by itself.
+    // The second task's start was never reported separately.
     for (const id of ['a', 'b']) agent.report(id, FAILED, { changedAtMs, runningAtMs });
     await own.clock.advance(10);
     for (const id of ['a', 'b']) {

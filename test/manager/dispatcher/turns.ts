@@ -43,7 +43,7 @@ test('assignments and acknowledgements are sent to a limited number of agents pe
   const nodes = Array.from({ length: 350 }, (_, at) => `n${at + 1}`);
   const own = await makeTestDispatcher({ nodes });
   const agents = await Promise.all(nodes.map((id) => own.join(id)));
-  /** The most that one turn adds to `count`, until it is `wanted`. */
+  /** The most that one turn adds to `count`, until it reaches `wanted`. */
   const mostInATurn = async (count: () => number, wanted: number): Promise<number> => {
     let most = 0;
     for (let turns = 0; turns < turnsMax && count() < wanted; turns++) {
@@ -56,7 +56,7 @@ test('assignments and acknowledgements are sent to a limited number of agents pe
   };
   const before = agents.map(({ assignments }) => assignments.length);
   const status = TaskStatus.create({ state: TaskState.ASSIGNED });
-  // Many commits at one moment, as when the process has stood still.
+  // Many commits at one moment, e.g. after the process has stalled.
   const written = nodes.map((nodeId) =>
     own.store.update((tx) => tx.create('task', aTask({ id: `t-${nodeId}`, nodeId, status }))),
   );
