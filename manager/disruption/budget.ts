@@ -1,5 +1,5 @@
 /**
- * Disruption budgets: how many tasks of a service the cluster may stop on its own, at once. Pure.
+ * Disruption budgets: how many tasks of a service the cluster may voluntarily stop at the same time. Pure.
  */
 import { NodeState, TaskState } from '#proto';
 import type { DisruptionConfig, Node, Service, Task } from '#proto';
@@ -12,7 +12,7 @@ import { isOnNode, isRunning, isWanted, stateOf } from '../tasks/task-state.ts';
 export interface Disruption {
   /** Slots that should run. */
   readonly desired: number;
-  /** Slots with a running task that is wanted and whose node is not DOWN. */
+  /** Slots with a running task that should keep running and whose node is not DOWN. */
   readonly available: number;
   /** Slots that may be unavailable at the same time. */
   readonly unavailableMax: number;
@@ -31,7 +31,7 @@ export function unavailableMax(
 }
 
 /**
- * Whether the task is available: running, wanted, and on a node that is not down. Stopping any
+ * Whether the task is available: running, not being stopped, and on a node that is not down. Stopping any
  * other task does not use the budget.
  */
 export function isAvailable(task: Task, node: Node | undefined): boolean {
@@ -42,7 +42,7 @@ function isLost(node: Node | undefined): boolean {
   return node === undefined || node.status?.state === NodeState.DOWN;
 }
 
-/** Tasks of jobs are still wanted when they have completed. */
+/** `isWanted` stays true for job tasks that have completed. */
 const isCompleted = (task: Task): boolean =>
   task.jobRun > 0 && stateOf(task) === TaskState.COMPLETE;
 

@@ -1,5 +1,5 @@
 /**
- * Disruption budgets: how many tasks of a service the cluster may stop on its own at once. Used by
+ * Disruption budgets: how many tasks of a service the cluster may voluntarily stop at the same time. Used by
  * preemption, draining and rebalancing. Pure.
  */
 export { disruptionOf, unavailableMax } from './budget.ts';
