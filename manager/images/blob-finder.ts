@@ -13,11 +13,11 @@ import { isDigest } from './reported-images.ts';
 
 /** The kind of stream on which nodes send blobs. */
 const streamKind = 'image-blob';
-/** For a node to connect; then the next one is asked. */
+/** Time for a node to connect, before the next node is tried. */
 const openDeadlineMs: Ms = 4_000;
-/** Nodes asked for one request. */
+/** Maximum source nodes tried per request. */
 const triesMax = 3;
-/** Nodes asked for the layers that they have. */
+/** Maximum nodes asked which layers they have. */
 const askedMax = 50;
 const askDeadlineMs: Ms = 5_000;
 /** The list of managers is read this often. */
@@ -27,7 +27,7 @@ export interface BlobFinderOptions {
   readonly store: Store;
   readonly work: AgentRequestRouter;
   readonly reportedImages: ReportedImages;
-  /** The node of this manager. */
+  /** This manager's node. */
   readonly nodeId: string;
   /** host:port of this manager. */
   readonly address: string;
@@ -42,7 +42,7 @@ export class BlobFinder {
   readonly #sources = new BlobSources();
   readonly #random: Random;
   readonly #answers;
-  /** Address by node, of managers that are ready. */
+  /** Addresses of the READY managers, by node id. */
   #managers: ReadonlyMap<string, string> = new Map();
   #managersAtMs: Ms = Number.NEGATIVE_INFINITY;
 
@@ -51,12 +51,12 @@ export class BlobFinder {
     this.#random = options.random.fork('image streams');
     this.#answers = options.metrics.counter(
       'tessera_image_blobs_found_total',
-      'Requests of nodes for layers of images, by where they were sent (node, registry).',
+      'Image layer requests from nodes, by the source they were directed to (node, registry).',
       ['source'],
     );
   }
 
-  /** PERMISSION_DENIED for a node that the restored state of the cluster does not know. */
+  /** PERMISSION_DENIED for a node that is not in the cluster state, e.g. after a restore. */
   async find(nodeId: string, request: FindBlobRequest): Promise<FindBlobResponse> {
     this.#options.store.view((tx) => requireMember(tx, nodeId));
     const { digest, imageDigest, isManifest, offset } = request;
@@ -92,14 +92,14 @@ export class BlobFinder {
       } catch (error) {
         if (hasCode(error, 'NOT_LEADER')) throw error;
         failed.add(source.nodeId);
-        log.debug('a node does not send a blob', { nodeId: source.nodeId, err: messageOf(error) });
+        log.debug('opening blob stream failed', { nodeId: source.nodeId, err: messageOf(error) });
       }
     }
     if (!isManifest) this.#answers.inc({ source: 'registry' });
     return FindBlobResponse.create();
   }
 
-  /** Asks nodes which of these blobs they have, and remembers it. */
+  /** Asks nodes which of these blobs they have, and records the answers. */
   async held(digests: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const { work, clock, reportedImages } = this.#options;
     const asked = reportedImages
@@ -127,7 +127,7 @@ export class BlobFinder {
     return found;
   }
 
-  /** A manager on one of both nodes passes the bytes on, so that they cross the network once; not the leader, if possible. */
+  /** Prefers a manager on either node as the relay, so that the data crosses the network once; avoids the leader. */
   #relay(from: string, to: string): string {
     const { store, clock, nodeId: leader, address: own } = this.#options;
     const nowMs = clock.monotonic();

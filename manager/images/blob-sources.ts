@@ -1,6 +1,6 @@
 /**
  * Which nodes have a blob or are downloading it, so that it comes from the registry once, however many nodes need it.
- * Nodes pass it on while they are still receiving it: they form a tree for each blob. Pure.
+ * Nodes forward it while they are still receiving it: they form a tree for each blob. Pure.
  */
 import type { Ms } from '#lib';
 
@@ -8,31 +8,31 @@ interface Source {
   /** The node from which it gets the blob; undefined = from the registry, or it has the blob. */
   readonly parentId: string | undefined;
   readonly depth: number;
-  /** Nodes that were sent here. */
+  /** Number of nodes directed to this source. */
   childCount: number;
 }
 
 export interface BlobSearch {
   readonly digest: string;
   readonly nodeId: string;
-  /** These did not deliver the blob. */
+  /** Nodes that failed to deliver the blob. */
   readonly failed: ReadonlySet<string>;
   /** Nodes that have reported the whole image. */
   readonly holders: readonly string[];
   readonly isUsable: (nodeId: string) => boolean;
-  /** It is small, and comes from the holders alone: others do not pass it on. */
+  /** A manifest is small and comes only from the holders: other nodes do not forward it. */
   readonly isManifest: boolean;
 }
 
 interface ChosenSource {
   readonly nodeId: string;
-  /** How long it may be silent: what is behind it needs time to replace a lost node. */
+  /** How long the source may send nothing: the nodes upstream of it need time to replace a lost source. */
   readonly patienceMs: Ms;
 }
 
 /** The least recently requested blobs are forgotten. */
 const blobsMax = 10_000;
-/** Per blob; the oldest are forgotten: newer ones have fewer others to serve. */
+/** Per blob; the oldest are dropped, since newer sources serve fewer nodes. */
 const sourcesMax = 64;
 const patienceMs: Ms = 8_000;
 const patiencePerLevelMs: Ms = 2_000;
@@ -40,15 +40,15 @@ const patienceMsMax: Ms = 20_000;
 
 export class BlobSources {
   readonly #blobs = new Map<string, Map<string, Source>>();
-  /** How often each node was chosen: of equal ones the less busy one is taken. */
+  /** How often each node was chosen: ties go to the less busy node. */
   readonly #chosen = new Map<string, number>();
 
-  /** The node that should send the blob; undefined = none, so the node downloads it and others will be sent there. */
+  /** The node that should send the blob; undefined = none, so the node downloads it and becomes a source itself. */
   choose(search: BlobSearch): ChosenSource | undefined {
     const { digest, nodeId, failed, isManifest } = search;
     const known = isManifest ? undefined : this.#blobs.get(digest);
     const sources = known ?? new Map<string, Source>();
-    // Again at the end, as the most recent one.
+    // Reinserted below, as the most recently used entry.
     if (!isManifest) this.#blobs.delete(digest);
     this.#leave(sources, nodeId);
     for (const holder of search.holders.slice(0, sourcesMax))
@@ -75,7 +75,7 @@ export class BlobSources {
     return { nodeId: id, patienceMs: Math.min(patience, patienceMsMax) };
   }
 
-  /** Short ways and few receivers for each node; a second receiver costs as much as two more steps. */
+  /** Favors short paths and few receivers per node; an extra receiver costs as much as two extra hops. */
   #cost([nodeId, { depth, childCount }]: readonly [string, Source]): number {
     const busy = this.#chosen.get(nodeId) ?? 0;
     return depth + 2 * childCount + busy / (busy + 1);
@@ -99,7 +99,7 @@ export class BlobSources {
   }
 }
 
-/** Whether `id` receives the blob from `ancestorId`, maybe through others: each would wait for the other. */
+/** Whether `id` receives the blob from `ancestorId`, directly or indirectly: each would wait for the other. */
 function isBelow(sources: ReadonlyMap<string, Source>, id: string, ancestorId: string): boolean {
   let at: string | undefined = id;
   for (let steps = 0; at !== undefined && steps < sourcesMax; steps++) {

@@ -1,15 +1,15 @@
-/** On which nodes an image must be that no registry can deliver again. Pure. */
+/** Chooses the nodes that keep a copy of an image that cannot be pulled from any registry. Pure. */
 
-/** So many nodes have it, if the cluster has so many: a service continues when hosts are lost. */
+/** Minimum copies, if the cluster has that many nodes, so that a service survives the loss of hosts. */
 const copiesMin = 3;
-/** Nodes with fuller disks get no copies that they do not need. */
+/** Nodes with fuller disks get a copy only if they run the image. */
 const diskPercentMax = 80;
 
 export interface CopyNode {
   readonly id: string;
   readonly diskPercent: number;
   readonly hasImage: boolean;
-  /** It runs tasks with this image. */
+  /** The node runs tasks with this image. */
   readonly isUser: boolean;
 }
 

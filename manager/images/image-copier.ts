@@ -9,7 +9,7 @@ import type { ReportedImages } from './reported-images.ts';
 
 const periodMs: Ms = 60_000;
 const pullDeadlineMs: Ms = 1_800_000;
-/** A node that could not take an image is not asked again for this long. */
+/** A node that failed to pull an image is not asked again for this long. */
 const failedMs: Ms = 600_000;
 
 export interface ImageCopierOptions {
@@ -22,7 +22,7 @@ export interface ImageCopierOptions {
 
 export class ImageCopier {
   readonly #options: ImageCopierOptions;
-  /** When a node failed to take an image. */
+  /** When a pull last failed, by node and digest. */
   readonly #failed = new Map<string, Ms>();
   #timer: Timer | undefined;
   #isStopped = false;
@@ -44,7 +44,7 @@ export class ImageCopier {
     this.#timer?.cancel();
   }
 
-  /** Checks all images once, and copies them one after the other. */
+  /** Checks all images once, and copies them one at a time. */
   async check(): Promise<void> {
     const { store, log } = this.#options;
     const images = store.view((tx) =>
@@ -99,7 +99,7 @@ export function copyTargets(
       hasImage: reportedImages.holders.has(digest, id),
       isUser: users.has(id),
     }));
-  // Nobody could send it.
+  // No node has the image to send.
   if (!nodes.some(({ hasImage }) => hasImage)) return [];
   return nodesForCopies(nodes);
 }

@@ -1,6 +1,6 @@
 import type { HeldImages } from '#proto';
 
-/** Enough to choose from. */
+/** Maximum nodes that `of` returns; enough to choose a source from. */
 const foundMax = 64;
 
 /** Which nodes have which images, by digest, as reported by their agents. */
@@ -19,7 +19,7 @@ export class ImageHolders {
     );
   }
 
-  /** Adds one image before the next report of the node. */
+  /** Adds one image before the node's next report. */
   note(nodeId: string, digest: string, loadedAtMs: number): void {
     const known = this.#images.get(nodeId);
     if (known === undefined) return;

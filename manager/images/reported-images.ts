@@ -43,7 +43,7 @@ export class ReportedImages {
     for (const nodeId of nodeIds) this.await(nodeId, nowMs);
   }
 
-  /** A session of the node begins. */
+  /** The node has started a session, so a report is expected. */
   await(nodeId: string, nowMs: Ms): void {
     this.#awaited.set(nodeId, nowMs);
   }

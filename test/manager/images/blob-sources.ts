@@ -12,7 +12,7 @@ const wants = (nodeId: string, more: Partial<BlobSearch> = {}): BlobSearch => ({
   ...more,
 });
 
-test('the first node downloads, and the others take it from each other in a tree', (t) => {
+test('the first node downloads a blob, and the others fetch it from each other in a tree', (t) => {
   const sources = new BlobSources();
   t.is(sources.choose(wants('n0')), undefined);
   const parents = new Map<string, string>();
@@ -42,7 +42,7 @@ test('a node that failed is not chosen again, nor one that waits for the caller 
   sources.choose(wants('a'));
   t.is(sources.choose(wants('b'))?.nodeId, 'a');
   t.is(sources.choose(wants('c'))?.nodeId, 'b');
-  // The download of a failed: b and c wait for it.
+  // Node a's download failed: b and c wait for it.
   t.is(sources.choose(wants('a')), undefined);
   // a is dead: b downloads, and c stays with b.
   const failed = new Set(['a']);
@@ -65,6 +65,6 @@ test('memory is bounded', (t) => {
   const sources = new BlobSources();
   for (let n = 0; n < 1_000; n++) sources.choose(wants(`n${n}`));
   for (let n = 0; n < 20_000; n++) sources.choose(wants('n', { digest: `d${n}` }));
-  // The first blob was forgotten: somebody has to download it again.
+  // The first blob was forgotten: a node has to download it again.
   t.is(sources.choose(wants('last')), undefined);
 });

@@ -22,7 +22,7 @@ import { VirtualClock } from '../../_support/virtual-clock.ts';
 const digestOf = (digit: number): string => `sha256:${String(digit).repeat(64)}`;
 const digest = digestOf(1);
 
-/** Nodes n0, n1, ... that pass images on; `held`: those with the image web:1 from an archive. */
+/** Nodes n0, n1, ... that share images; `held`: those with the image web:1 from an archive. */
 async function make(count: number, held: readonly number[] = []) {
   const clock = new VirtualClock();
   const reportedImages = new ReportedImages();
@@ -59,7 +59,7 @@ async function make(count: number, held: readonly number[] = []) {
   return { ...control, clock, options, asked, reportedImages };
 }
 
-test('three nodes have a copy, and all that run the image', (t) => {
+test('three nodes get a copy, as does every node that runs the image', (t) => {
   const node = (id: string, diskPercent: number, hasImage = false, isUser = false) => ({
     ...{ id, diskPercent, hasImage, isUser },
   });
@@ -101,7 +101,7 @@ test('copies that were lost with a host are replaced, if a service needs them', 
   t.is(asked.length, 2, 'nobody has it any more');
 });
 
-test('a node is sent to one that has the layer, and to the registry if none connects', async (t) => {
+test('a node is directed to a peer that has the layer, and to the registry if none connects', async (t) => {
   const { clock, options, asked, control } = await make(3, [1]);
   const finder = new BlobFinder(options);
   const find = (nodeId: string, init: Partial<FindBlobRequest>) => {
@@ -127,7 +127,7 @@ test('a node is sent to one that has the layer, and to the registry if none conn
   );
 });
 
-test('a node that is not in the state of the cluster gets no blobs', async (t) => {
+test('a node that is not in the cluster state gets no blobs', async (t) => {
   const { options } = await make(2, [1]);
   const request = FindBlobRequest.create({ digest, imageDigest: digest });
   await t.throwsAsync(new BlobFinder(options).find('n9', request), { code: 'PERMISSION_DENIED' });

@@ -83,7 +83,7 @@ test('only nodes with a disk usage above 85 % prune images automatically', async
   );
 });
 
-test('a limit for unused images that began before 1970 removes none', async (t) => {
+test('a retention time that reaches back before 1970 prunes no images', async (t) => {
   const own = await make([10]);
   for (const aboveMs of [0, 1]) {
     await own.keep({ unusedMaxMs: own.clock.now() + aboveMs });
