@@ -5,7 +5,7 @@ import type { NetworkSnapshot } from './network-snapshot.ts';
 
 /**
  * Pings succeed but TCP fails. A node responds to TCP on a closed port only if the checksum is correct. TCP
- * checksums are offloaded to the network card, those of pings never are.
+ * checksums are offloaded to the network card; ICMP checksums never are.
  */
 export function checksumProblems(snapshot: NetworkSnapshot): readonly NetworkProblem[] {
   const seen = failuresOf(snapshot).filter(

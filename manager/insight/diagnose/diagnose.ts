@@ -39,7 +39,7 @@ export function diagnose(answers: readonly NodeAnswer[], names: Names): Diagnose
   return DiagnoseNetworksResponse.create({ nodes, problems });
 }
 
-/** Adds problems that only show when several nodes are compared to the checks of each of them. */
+/** Counts, in a node's check, the problems that only show when reports of several nodes are compared. */
 function counted(
   check: NetworkCheck,
   nodeId: string,

@@ -3,7 +3,7 @@ import type { Node, PacketPath, WorkTracePackets } from '#proto';
 import { dataPathAddress } from '../../dispatcher/network-content.ts';
 import type { NodeAnswer } from './network-snapshot.ts';
 
-/** Maximum connections that one node repeats. */
+/** Maximum connections that one node retries. */
 const repeatedMax = 16;
 
 /** The packets that each node sends and expects, by node; empty when every loss is explained. */

@@ -87,13 +87,13 @@ function uplinkRemedy(
   largestMtu: number,
 ): string {
   const { uplink, uplinkMtu } = report;
-  return `raise the MTU of ${uplink} on ${snapshot.nodeName(nodeId)} to ${largestMtu} ('ip link set dev ${uplink} mtu ${largestMtu}', and in the host's network configuration); or lower that of the other uplinks to ${uplinkMtu}, their networks adapt; or create networks with --opt mtu=${uplinkMtu - headerOf(report)}`;
+  return `raise the MTU of ${uplink} on ${snapshot.nodeName(nodeId)} to ${largestMtu} ('ip link set dev ${uplink} mtu ${largestMtu}', and in the host's network configuration); or lower the MTU of the other uplinks to ${uplinkMtu} (their networks adjust automatically); or create networks with --opt mtu=${uplinkMtu - headerOf(report)}`;
 }
 
 function betweenRemedy(passing: number, uplinkMtu: number, header: number): string {
   const raise = `a device between them drops packets of ${uplinkMtu} bytes: raise its MTU`;
   if (passing === 0) return raise;
-  return `${raise}; or lower the MTU of the nodes' uplinks to ${passing + header}, their networks adapt; or create networks with --opt mtu=${passing}`;
+  return `${raise}; or lower the MTU of the nodes' uplinks to ${passing + header} (their networks adjust automatically); or create networks with --opt mtu=${passing}`;
 }
 
 /** Networks whose packets exceed the MTU of the uplink: the kernel fragments them, which costs throughput. */

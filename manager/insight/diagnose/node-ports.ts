@@ -3,7 +3,7 @@ import { clusterPorts, NodePort, NodeState, PacketPath, PacketPathKind } from '#
 import type { Node, WorkTracePackets } from '#proto';
 import { dataPathAddress } from '../../dispatcher/network-content.ts';
 
-/** Nodes that each node sends datagrams to: constant, so that every port is probed by several in clusters of any size. */
+/** Number of nodes that each node sends datagrams to: constant, so that several nodes probe each port at any scale. */
 const neighboursMax = 16;
 
 export interface PortOptions {

@@ -85,7 +85,7 @@ function unreachable(
         ? `allow UDP port ${port} between ${addresses}, in both directions: ${remedyOf(rule, at, portOf(snapshot, dropped?.from))}`
         : isAnswering
           ? `allow UDP port ${port} between ${addresses}, in both directions: look for rules that drop it in 'nft list ruleset' and 'iptables-save' on these nodes, and in firewalls and security groups between them`
-          : `restore the connection between ${addresses}: check cables, routes and firewalls; if a node has another address that the others can reach, let it join with --data-path-addr`,
+          : `restore the connection between ${addresses}: check cables, routes and firewalls; if a node has another address that the others can reach, join it with --data-path-addr`,
   });
 }
 

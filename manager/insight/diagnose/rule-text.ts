@@ -9,14 +9,14 @@ export const ruleText = ({ table, chain, rule }: FirewallRule): string =>
 /** Interfaces of tasks: the bridges of cluster networks, and the node's own bridge. */
 const taskInterfaces = '{ "tsb*", "tessera0" }';
 
-/** The remedy for a rule on the node `name`; `port`: of VXLAN. `known`: an nft expression that matches the packets. */
+/** The remedy for a rule on the node `name`; `port`: the VXLAN port. `known`: an nft expression that matches the packets. */
 export function remedyOf(rule: FirewallRule, name: string, port: number, known = ''): string {
   const insert = `nft insert rule ${rule.table} ${rule.chain}`;
   const matches = known === '' ? matchesOf(rule, port) : [known];
   const accepting = matches.map((match) => `'${insert} ${match} accept'`);
   const removing = rule.rule === 'policy drop' ? '' : 'remove that rule or ';
   const how = accepting.length === 0 ? '' : `: ${accepting.join(' and ')}`;
-  return `on ${name}, ${removing}accept these packets before it${how}, and make the same change in the configuration of that firewall`;
+  return `on ${name}, ${removing}accept these packets before it${how}, and make the same change in that firewall's configuration`;
 }
 
 const isOfTasks = (device: string): boolean => device === 'tessera0' || device.startsWith('tsb');

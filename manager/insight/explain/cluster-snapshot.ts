@@ -41,7 +41,7 @@ export class ClusterSnapshot {
     this.scoring = scoring ?? scoringOf(undefined);
   }
 
-  /** Reads the whole image, over several turns of the event loop where it is large. */
+  /** Reads the whole image, over several turns of the event loop if it is large. */
   static async of(
     state: ClusterSnapshotState,
     clock: Clock,

@@ -9,7 +9,7 @@ function conditionOf({ service, condition }: ServiceDependency): string {
   return `service ${service} is running and healthy`;
 }
 
-/** What the first tasks of the service wait for, one line for each of the others. */
+/** What the service's first tasks are waiting for, one line per dependency. */
 export function dependencyNotes(
   { image, nowMs }: ClusterSnapshot,
   { spec, dependencyStatus }: Service,

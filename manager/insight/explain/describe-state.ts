@@ -94,7 +94,7 @@ function startingReason({ status }: Task, node: string): string {
   return `starting containers on ${node}`;
 }
 
-/** The failures before the last one, which is in the error of the task. */
+/** The failures before the last one, which is in the task's error. */
 function healthDetails({ status }: Task): readonly string[] {
   const outputsOf = (kind: 'health' | 'readiness'): readonly string[] => {
     const checks = (status?.containers ?? []).flatMap(({ [kind]: check }) => check ?? []);
@@ -145,15 +145,15 @@ function drainDetails(snapshot: ClusterSnapshot, task: Task): readonly string[] 
   if (isFree || node.spec.drainIgnoresBudgets)
     return [`node ${name} is drained: the task is about to be moved`];
   const { available, desired, unavailableMax: max } = disruption;
-  const wayOut = `or ignore the budget: tsctl node drain --ignore-budgets ${shellQuote(name)}`;
+  const workaround = `or ignore the budget: tsctl node drain --ignore-budgets ${shellQuote(name)}`;
   if (max === 0)
     return [
       `node ${name} is drained, but the task cannot be moved: the budget of ${task.serviceName}` +
-        ` (--max-unavailable 0) allows no unavailable task; raise the budget, ${wayOut}`,
+        ` (--max-unavailable 0) allows no unavailable task; raise the budget, ${workaround}`,
     ];
   return [
     `node ${name} is drained, and the task waits for the budget of its service (--max-unavailable): ${available} of` +
-      ` ${desired} tasks are running, and at most ${max} may be unavailable; wait until more are running, ${wayOut}`,
+      ` ${desired} tasks are running, and at most ${max} may be unavailable; wait until more are running, ${workaround}`,
   ];
 }
 

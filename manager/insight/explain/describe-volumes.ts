@@ -1,4 +1,4 @@
-/** Describes what a waiting task can expect of its volumes. */
+/** Describes the state of the volumes that a task is waiting for. */
 import { TaskState, VolumeMovePhase, clusterVolumesOf } from '#proto';
 import type { Task, Volume } from '#proto';
 import { shellQuote } from '#scheduler';
@@ -36,7 +36,7 @@ function moveText(snapshot: ClusterSnapshot, { spec, nodeId, move }: Volume): st
   const [from, to] = [nodeId, move.nodeId].map((id) => snapshot.nodeName(id));
   if (move.nodeId === '') return `volume ${name} must leave ${from}, and no other node is suitable`;
   const isAhead = move.phase === VolumeMovePhase.AHEAD;
-  const how = isAhead ? 'while the task runs' : 'and the task starts there';
+  const how = isAhead ? 'while the task runs' : 'where the task will start';
   const error = move.error === '' ? '' : `; the last attempt failed: ${move.error}`;
   return `volume ${name} is being copied from ${from} to ${to}, ${how}${error}`;
 }

@@ -15,7 +15,7 @@ import { jobNotes } from './job-notes.ts';
 /** Maximum reasons in one answer; a note counts the others. */
 const reasonsMax = 20;
 
-type Alike = [Task, ...Task[]];
+type TaskGroup = [Task, ...Task[]];
 
 const isComplete = (task: Task): boolean => stateOf(task) === TaskState.COMPLETE;
 
@@ -28,7 +28,7 @@ export async function explainService(
   service: Service,
 ): Promise<ExplainPlacementResponse> {
   const slots = slotsOf(snapshot, service);
-  const groups = new Map<string, Alike>();
+  const groups = new Map<string, TaskGroup>();
   let running = 0;
   let wanted = 0;
   for (const slot of slots.values()) {
@@ -43,10 +43,10 @@ export async function explainService(
   }
   const sorted = [...groups.values()].sort((a, b) => b.length - a.length);
   const explanations: PlacementExplanation[] = [];
-  for (const alike of sorted.slice(0, reasonsMax)) {
-    const [task] = alike;
+  for (const group of sorted.slice(0, reasonsMax)) {
+    const [task] = group;
     const slot = slots.get(slotKeyOf(task)) ?? [task];
-    explanations.push(await explainTask(snapshot, task, { alike, slot }));
+    explanations.push(await explainTask(snapshot, task, { alike: group, slot }));
   }
   const notes = await notesOn(snapshot, service);
   if (sorted.length > reasonsMax)
@@ -85,7 +85,7 @@ function slotsOf(
   return slots;
 }
 
-function addTo(groups: Map<string, Alike>, key: string, task: Task): void {
+function addTo(groups: Map<string, TaskGroup>, key: string, task: Task): void {
   const present = groups.get(key);
   if (present === undefined) groups.set(key, [task]);
   else present.push(task);

@@ -5,7 +5,7 @@ import { scheduleOf } from '../../tasks/job-config.ts';
 
 const minuteMs: Ms = 60_000;
 
-/** What a job does at the moment, and when it runs next. */
+/** What a job is currently doing, and when it runs next. */
 export function jobNotes({ spec, jobStatus }: Service, nowMs: Ms): readonly string[] {
   if (jobStatus === undefined) return [];
   const schedule = scheduleOf(spec);

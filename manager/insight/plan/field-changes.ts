@@ -10,7 +10,7 @@ const isMap = (value: Json): value is Readonly<Record<string, Json>> =>
 const textOf = (value: Json): string => (value === undefined ? '' : JSON.stringify(value));
 
 /**
- * The fields that differ, in the order of `after`, each named by its path, as in `update.parallelism`. Lists are compared as
+ * The fields that differ, in the order of `after`, each named by its path, e.g. `update.parallelism`. Lists are compared as
  * a whole, since their elements have no names.
  */
 export function changedFields(before: Json, after: Json, path = ''): readonly PlannedField[] {

@@ -11,7 +11,7 @@ import type { States } from './planned-objects.ts';
 import { plannedTasks } from './planned-tasks.ts';
 import { plannedWaits } from './planned-waits.ts';
 
-/** Tasks in one answer; the others are only counted. */
+/** Maximum tasks in one answer; the others are only counted. */
 const tasksMax = 1_000;
 
 export interface PlanOptions {
@@ -23,7 +23,7 @@ export interface PlanOptions {
 
 const slotOf = (task: Task): string => `${task.serviceId}/${slotKeyOf(task)}`;
 
-/** What happens after `events`, which have led from one state to the other. */
+/** Plans the effects of `events`, the changes from `states.before` to `states.after`. */
 export async function planChanges(
   states: States,
   events: readonly StoreEvent[],
@@ -80,7 +80,7 @@ function apply(cluster: SimulatedCluster, events: readonly StoreEvent[]): void {
 const identityOf = ({ kind, name, toHostname }: PlannedTask): string =>
   `${kind}/${name}/${toHostname}`;
 
-/** What happens without the change, too. */
+/** Task changes that would also happen without the planned change. */
 function knownOf(before: ReadTransaction, unchanged: SimulatedCluster): ReadonlySet<string> {
   return new Set(plannedTasks(before, unchanged).map(identityOf));
 }
@@ -98,7 +98,7 @@ function notesOn(cluster: SimulatedCluster): readonly string[] {
     const { waitingFor = [] } = dependencyStatus ?? {};
     if (waitingFor.length > 0)
       notes.push(
-        `${spec?.name ?? ''} would not start, since it waits for ${waitingFor.join(', ')}`,
+        `${spec?.name ?? ''} would not start, because it is waiting for ${waitingFor.join(', ')}`,
       );
   }
   if (!cluster.isSettled)

@@ -1,4 +1,4 @@
-/** Says what has changed since a plan was made: what it depends on is whatever makes it a different plan. */
+/** Describes what has changed since a plan was made. Only changes that result in a different plan count. */
 import { StackChangeKind } from '#proto';
 import type { ChangePlan, PlannedField, PlannedObject, PlannedTask } from '#proto';
 
@@ -18,7 +18,7 @@ function fieldDifferences(
     if (before === undefined) return [`${field.path} of ${name} is ${valueOf(field.before)} now`];
     if (before.before !== field.before)
       return [
-        `${field.path} of ${name} is ${valueOf(field.before)} now, and was ${valueOf(before.before)}`,
+        `${field.path} of ${name} has changed from ${valueOf(before.before)} to ${valueOf(field.before)}`,
       ];
     if (before.after !== field.after)
       return [
@@ -26,9 +26,9 @@ function fieldDifferences(
       ];
     return [];
   });
-  // What the plan would have changed has its value already.
+  // Fields that the plan would have changed, but that already have the planned value.
   const done = [...known.values()].map(
-    ({ path, after }) => `${path} of ${name} is ${valueOf(after)} already`,
+    ({ path, after }) => `${path} of ${name} is already ${valueOf(after)}`,
   );
   return [...differences, ...done];
 }
@@ -64,10 +64,10 @@ function taskDifferences(old: ChangePlan, now: ChangePlan): readonly string[] {
     if (before.kind === task.kind && outcomeOf(before) === outcome) return [];
     return [`${task.name} would ${outcome} now, not ${outcomeOf(before)}`];
   });
-  return [...differences, ...[...known.keys()].map((name) => `${name} would not change any more`)];
+  return [...differences, ...[...known.keys()].map((name) => `${name} would no longer change`)];
 }
 
-/** One line each; empty if both plans do the same. Why a task is placed elsewhere is not known, only that it is. */
+/** One line per difference; empty if the plans are equivalent. It is not known why a task's node differs. */
 export function planDifferences(old: ChangePlan, now: ChangePlan): readonly string[] {
   const objects = objectDifferences(old, now);
   return objects.length > 0 ? objects : taskDifferences(old, now);

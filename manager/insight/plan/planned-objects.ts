@@ -15,12 +15,12 @@ import { changedFields } from './field-changes.ts';
 import type { Json } from './field-changes.ts';
 import { areSameCredentials, readableService } from './readable-service.ts';
 
-/** In the order of the answer. */
+/** In the order in which the response lists them. */
 const types = ['network', 'volume', 'secret', 'config', 'service'] as const;
 type PlannedType = (typeof types)[number];
 type Planned = Service | Network | Volume | Secret | Config;
 
-/** The object of one name before and after all changes; undefined = none. */
+/** The object with a given name, before and after all changes; undefined = none. */
 interface Change {
   readonly type: PlannedType;
   readonly name: string;
@@ -28,7 +28,7 @@ interface Change {
   readonly after: Planned | undefined;
 }
 
-/** The states between which a change is described. */
+/** The store's state before and after a change. */
 export interface States {
   readonly before: ReadTransaction;
   readonly after: ReadTransaction;
@@ -36,7 +36,7 @@ export interface States {
 
 const isPlanned = (table: string): table is PlannedType => types.some((type) => type === table);
 
-/** An object that is being removed, or a secret that a newer one has replaced, counts as gone. */
+/** An object that is being removed, or a secret that a newer one has replaced, counts as removed. */
 function present(state: ReadTransaction, type: PlannedType, name: string): Planned | undefined {
   const found: Planned | undefined = state.byName(type, name);
   return found !== undefined && 'isRemoving' in found && found.isRemoving ? undefined : found;
@@ -101,7 +101,7 @@ function withoutName(fields: Json): Json {
 
 const hidden = '"(hidden)"';
 
-/** Data and credentials: that they change, not what they are. */
+/** Reports that data or credentials change, without showing their values. */
 function hiddenChanges(
   type: PlannedType,
   before: Planned | undefined,

@@ -8,23 +8,23 @@ import { bySuccession, slotKeyOf } from '../../tasks/slot.ts';
 import { isStopped, isWanted, stateOf } from '../../tasks/task-state.ts';
 
 /** By slot: the newest task that should run and has a node, or else the newest one. */
-type Places = ReadonlyMap<string, Task>;
+type TasksBySlot = ReadonlyMap<string, Task>;
 
 function isBehind(known: Task, task: Task): boolean {
   if ((known.nodeId === '') !== (task.nodeId === '')) return known.nodeId === '';
   return bySuccession(known, task) < 0;
 }
 
-function placesOf(tasks: Iterable<Task>): Places {
-  const places = new Map<string, Task>();
+function tasksBySlot(tasks: Iterable<Task>): TasksBySlot {
+  const bySlot = new Map<string, Task>();
   for (const task of tasks) {
     const isCompleted = stateOf(task) === TaskState.COMPLETE;
     if (!isWanted(task) || (isStopped(task) && !isCompleted)) continue;
     const key = slotKeyOf(task);
-    const known = places.get(key);
-    if (known === undefined || isBehind(known, task)) places.set(key, task);
+    const known = bySlot.get(key);
+    if (known === undefined || isBehind(known, task)) bySlot.set(key, task);
   }
-  return places;
+  return bySlot;
 }
 
 const names = new Intl.Collator('en', { numeric: true });
@@ -36,8 +36,8 @@ export function plannedTasks(
 ): readonly PlannedTask[] {
   const planned: PlannedTask[] = [];
   for (const id of cluster.changedServices) {
-    const old = placesOf(before.tasksOfService(id));
-    const next = placesOf(cluster.tasks.ofService(id));
+    const old = tasksBySlot(before.tasksOfService(id));
+    const next = tasksBySlot(cluster.tasks.ofService(id));
     for (const key of new Set([...old.keys(), ...next.keys()])) {
       const one = compare(cluster, old.get(key), next.get(key));
       if (one !== undefined) planned.push(one);
@@ -55,7 +55,7 @@ function compare(
   if (task === undefined || (next === undefined && isStopped(task))) return undefined;
   const isSame = old?.id === next?.id;
   const isOpen = isSame && !cluster.isSettled && isOutdated(cluster, task);
-  // A task that waits already may get its node.
+  // A task that is already pending may be assigned a node.
   if (isSame && !isOpen && old?.nodeId === next?.nodeId) return undefined;
   const hostname = (id: string): string => cluster.nodes.get(id)?.description?.hostname || id;
   const { STARTED, REPLACED, STOPPED } = PlannedTaskKind;

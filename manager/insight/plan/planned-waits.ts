@@ -1,15 +1,15 @@
-/** What finds no node, why, and what would help. */
+/** Which tasks are unschedulable, why, and what would help. */
 import { PlannedWait } from '#proto';
 import type { Task } from '#proto';
 import { explain, hints } from '#scheduler';
 import { hintMessage } from '../explain/index.ts';
 import type { SimulatedCluster } from '../simulate/index.ts';
 
-/** Services in one answer; hints are costly. */
+/** Maximum services in one answer; fewer get hints, which are expensive. */
 const waitsMax = 100;
 const hintedMax = 10;
 
-/** `isKnown`: waits without the change, too. */
+/** `isKnown`: whether the task would also be pending without the change. */
 export function plannedWaits(
   cluster: SimulatedCluster,
   isKnown: (task: Task) => boolean,

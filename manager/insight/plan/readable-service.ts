@@ -1,4 +1,4 @@
-/** A service as people describe it: with names instead of ids, and its first container's fields beside those of the service. */
+/** A service in readable form: names instead of ids, and its first container's fields next to the service's own. */
 import { ContainerSpec, ServiceSpec, TaskSpec, toJson } from '#proto';
 import type { FileReference, ImageDigest, Service } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
@@ -31,7 +31,7 @@ function named(containers: readonly ContainerSpec[], service: Service): Fields |
   return Object.fromEntries(containers.map((one) => [one.name, containerFields(one, service)]));
 }
 
-/** The fields of its spec by name; `tx` knows the objects that it refers to. */
+/** The fields of its spec by name; `tx` resolves the objects that it refers to. */
 export function readableService(tx: ReadTransaction, service: Service): Fields {
   const spec = service.spec ?? ServiceSpec.create();
   const task = spec.task ?? TaskSpec.create();
@@ -62,7 +62,7 @@ export function readableService(tx: ReadTransaction, service: Service): Fields {
   };
 }
 
-/** Whether the credentials for its images differ. */
+/** Whether both have the same registry credentials. */
 export function areSameCredentials(a: Service | undefined, b: Service | undefined): boolean {
   const credentials = (service: Service | undefined): string => {
     const { containers = [], initContainers = [] } = service?.spec?.task ?? {};

@@ -1,9 +1,9 @@
 import { UpdateState } from '#proto';
 import type { Service, Task } from '#proto';
 
-/** An update whose tasks found no node in time: the only way to fail in a simulation. */
+/** An update whose tasks were not scheduled in time: the only way an update can fail in a simulation. */
 export interface FailedUpdate {
-  /** Otherwise the service goes back to what it was. */
+  /** Otherwise the service is rolled back. */
   readonly isPaused: boolean;
   /** Tasks without a node, and why. */
   readonly count: number;

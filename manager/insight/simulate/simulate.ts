@@ -38,7 +38,7 @@ const noUse: Use = { tasks: 0, cpuNano: 0, memoryBytes: 0 };
 
 export interface SimulateOptions {
   readonly random: Random;
-  /** Whether most managers must be running for any decision. */
+  /** Whether a majority of managers must be running for any decision. */
   readonly needsQuorum: boolean;
   readonly signal?: AbortSignal;
 }
@@ -61,7 +61,7 @@ export async function simulate(
   if (!cluster.isSettled)
     notes.push('the simulation did not settle: an intermediate state is shown');
   notes.push(...cluster.preemptions());
-  const stayCount = staysOf(cluster);
+  const stayCount = countStayingTasks(cluster);
   if (stayCount > 0)
     notes.push(
       `${stayCount === 1 ? '1 task stays' : `${stayCount} tasks stay`} on nodes that are down, until the nodes are back` +
@@ -82,7 +82,7 @@ export async function simulate(
 }
 
 /** The number of tasks that stay on lost nodes, because their services tolerate that. */
-function staysOf(cluster: SimulatedCluster): number {
+function countStayingTasks(cluster: SimulatedCluster): number {
   const held = cluster.heldNodes();
   let count = 0;
   for (const task of cluster.tasks.all()) {

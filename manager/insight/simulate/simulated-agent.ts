@@ -10,7 +10,7 @@ export function inState(task: Task, state: TaskState, nowMs: Ms): Task {
   return { ...task, status: statusWith(task, { state, changedAtMs: nowMs, runningAtMs }) };
 }
 
-/** The new task as the allocator leaves it: updates replace tasks that lack the address for published ports. */
+/** The new task after allocation. It needs addresses: updates replace tasks that lack an ingress address. */
 export function allocated(task: Task, services: ReadonlyMap<string, Service>, nowMs: Ms): Task {
   const isOnIngress = publishesThroughIngress(services.get(task.serviceId));
   const length = attachmentsOf(task.spec).length + Number(isOnIngress);
@@ -18,7 +18,7 @@ export function allocated(task: Task, services: ReadonlyMap<string, Service>, no
   return inState({ ...task, networks }, TaskState.PENDING, nowMs);
 }
 
-/** The task after its agent has acted; undefined when it is removed. `node`: the one that it is assigned to, if it exists. */
+/** The task after its agent has acted; undefined when it is removed. `node`: its assigned node, if that exists. */
 export function afterAgent(task: Task, node: Node | undefined, nowMs: Ms): Task | undefined {
   if (task.desiredState >= TaskState.REMOVE) return undefined;
   const isNodeLost = task.nodeId !== '' && node === undefined;
@@ -27,8 +27,8 @@ export function afterAgent(task: Task, node: Node | undefined, nowMs: Ms): Task 
     return isStopped(task) ? task : inState(task, end, nowMs);
   }
   const state = stateOf(task);
-  const isThere = node?.status?.state === NodeState.READY;
+  const isNodeReady = node?.status?.state === NodeState.READY;
   const isStarting = state >= TaskState.ASSIGNED && state < TaskState.RUNNING;
-  if (!isStarting || !isThere || task.desiredState < TaskState.RUNNING) return task;
+  if (!isStarting || !isNodeReady || task.desiredState < TaskState.RUNNING) return task;
   return inState(task, TaskState.RUNNING, nowMs);
 }

@@ -24,7 +24,7 @@ import { SimulatedVolumes } from './simulated-volumes.ts';
 /** Limits of `settle`: steps, and tasks checked in all of them. */
 const stepsMax = 20_000;
 const checkedMax = 5_000_000;
-/** Rechecks without any effect on nodes until only attempts that fail are left. */
+/** After this many rechecks with no effect on any node, only failing attempts are left and `settle` stops. */
 const idleMax = 20;
 /** How long agents take to start or stop a task. */
 const agentMs: Ms = 1_000;
@@ -40,7 +40,7 @@ export interface SimulatedState {
   readonly scheduling: SchedulingSpec | undefined;
   /** Images reported by nodes, read-only. */
   readonly images?: ImageIndex;
-  /** Tie their tasks to the nodes that have the data. */
+  /** Volumes pin their tasks to the nodes that have the data. */
   readonly volumes: Iterable<Volume>;
   /** Data is moved to wherever its tasks go, except from lost nodes. */
   readonly movesData?: boolean;
@@ -58,7 +58,7 @@ export class SimulatedCluster {
   readonly view: ClusterView;
   readonly #services = new Map<string, Service>();
   readonly #scheduler: SimulatedScheduler;
-  /** The number of preempted tasks, by services: "batch is preempted for shop". */
+  /** The number of preempted tasks, by pair of services: "batch is preempted for shop". */
   readonly #preempted = new Map<string, number>();
   readonly #clock: Clock;
   readonly #random: Random;
@@ -70,11 +70,11 @@ export class SimulatedCluster {
   readonly #dependent = new Set<string>();
   /** Tasks for which an agent may have something to do. */
   readonly #touched = new Set<string>();
-  /** Tasks that have made room since the last scheduling pass. */
+  /** Number of tasks that have freed capacity since the last scheduling pass. */
   #leftCount = 0;
-  /** Several have done so at once while others waited for it: in reality one of them is first. */
+  /** Several tasks freed capacity at once while others were pending: in a real cluster, their order is unknown. */
   #isRaced = false;
-  /** Tasks that were placed or preempted since then. */
+  /** Tasks that were placed or preempted after that race. */
   readonly #likely = new Set<string>();
   readonly #waiting = new Map<string, Task>();
   readonly #scoring: ScoringConfig;
@@ -111,7 +111,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Reads the whole state, over several turns of the event loop where it is large. */
+  /** Reads the whole state, over several turns of the event loop if it is large. */
   static async of(
     state: SimulatedState,
     clock: Clock,
@@ -240,7 +240,7 @@ export class SimulatedCluster {
     for (const serviceId of this.#services.keys()) this.#unplanned.add(serviceId);
   }
 
-  /** Adds or updates a task. Those without addresses get them at once. */
+  /** Adds or updates a task. A task without addresses gets them immediately. */
   #setTask(given: Task): void {
     const isNew = stateOf(given) === TaskState.NEW && isWanted(given);
     const task = isNew ? allocated(given, this.#services, this.#nowMs) : given;
@@ -316,7 +316,7 @@ export class SimulatedCluster {
     this.#rechecks.set(service.id, atMs);
   }
 
-  /** Starts services whose dependencies are there by now. Returns whether anything changed. */
+  /** Starts services whose dependencies are now satisfied. Returns whether anything changed. */
   #release(): boolean {
     const { started, completed } = release(this.#dependent, this.#services, this.tasks);
     for (const task of completed) this.#setTask(inState(task, TaskState.COMPLETE, this.#nowMs));

@@ -8,9 +8,9 @@ import type { SimulatedTasks } from './simulated-tasks.ts';
 
 /** What happens to services that wait for others. */
 export interface Release {
-  /** Services whose dependencies are there, or gone: they start. */
+  /** Services whose dependencies are satisfied or were removed: they start. */
   readonly started: readonly Service[];
-  /** Tasks of jobs that have to complete before that. */
+  /** Job tasks that have to complete first. */
   readonly completed: readonly Task[];
 }
 
@@ -33,7 +33,7 @@ export function release(
     const needed = names.flatMap((name) => byName.get(name) ?? []);
     const running = needed.filter(isJob).flatMap((job) => runningOf(tasks, job));
     if (running.length > 0) completed.push(...running);
-    else if (needed.every((one) => isThere(tasks, one)))
+    else if (needed.every((one) => isUp(tasks, one)))
       started.push({ ...service, dependencyStatus: undefined });
   }
   return { started, completed };
@@ -45,8 +45,8 @@ function runningOf(tasks: SimulatedTasks, { id }: Service): readonly Task[] {
   );
 }
 
-/** Whether everything that the service should run does so. */
-function isThere(tasks: SimulatedTasks, service: Service): boolean {
+/** Whether all of the service's desired tasks are running. */
+function isUp(tasks: SimulatedTasks, service: Service): boolean {
   if (isWaiting(service) || isUpdating(service)) return false;
   for (const task of tasks.ofService(service.id))
     if (isWanted(task) && stateOf(task) < TaskState.RUNNING) return false;

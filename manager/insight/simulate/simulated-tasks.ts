@@ -9,7 +9,7 @@ export function isWaiting(task: Task): boolean {
   return stateOf(task) === TaskState.PENDING && isWanted(task);
 }
 
-/** Its agent has nothing to do while its node stays. */
+/** Its agent has nothing to do as long as its node is unchanged. */
 export function isAtRest(task: Task): boolean {
   const isRunning = stateOf(task) === TaskState.RUNNING && isWanted(task);
   return isRunning || (isStopped(task) && task.desiredState < TaskState.REMOVE);
@@ -47,7 +47,7 @@ export class SimulatedTasks {
     return this.#byService.get(serviceId)?.values() ?? [];
   }
 
-  /** By key, in the order of their numbers, in which the leader has created them. */
+  /** By key, sorted by slot number, which is the order in which the leader created them. */
   slots(serviceId: string): ReadonlyMap<string, Slot> {
     const slots = new Map<string, Slot & { readonly tasks: Task[] }>();
     for (const task of this.ofService(serviceId)) {
@@ -61,7 +61,7 @@ export class SimulatedTasks {
     return new Map([...slots].sort(([, a], [, b]) => a.number - b.number));
   }
 
-  /** In the order of the store, which decides between equal victims. */
+  /** In the store's order, which breaks ties between preemption victims. */
   ofNode(nodeId: string): Iterable<Task> {
     const tasks = [...(this.#byNode.get(nodeId)?.values() ?? [])];
     return tasks.sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -6,8 +6,8 @@ import { isLost, isMountedAnywhere, volumeLocation } from '../../volumes/locatio
 type NodeOf = (id: string) => Node | undefined;
 
 /**
- * Ties tasks to the nodes that have the data of their volumes. With `movesData` only to lost ones: from the others, data is moved to
- * wherever its tasks go.
+ * Pins tasks to the nodes that hold their volumes' data. With `movesData`, only to lost nodes: data on other nodes is
+ * moved to wherever its tasks go.
  */
 export class SimulatedVolumes {
   readonly #view: ClusterView;
@@ -24,31 +24,31 @@ export class SimulatedVolumes {
 
   set(volume: Volume): void {
     const name = volume.spec?.name ?? '';
-    const isTied = !this.#movesData || isLost(volume, this.#nodeOf);
-    this.#view.volumes.set(name, isTied ? volumeLocation(volume, this.#nodeOf) : undefined);
+    const isPinned = !this.#movesData || isLost(volume, this.#nodeOf);
+    this.#view.volumes.set(name, isPinned ? volumeLocation(volume, this.#nodeOf) : undefined);
     if (isMountedAnywhere(volume)) this.#anywhere.add(name);
   }
 
-  /** Ties unused volumes of the task to the node; false if one is elsewhere, because a task of the same pass has tied it. */
+  /** Pins the task's unused volumes to the node; false if another task in the same pass pinned one elsewhere. */
   mount(task: Task, nodeId: string): boolean {
     if (this.#movesData) return true;
     const { volumes } = this.#view;
     const names = this.#namesOf(task);
     if (names.some((name) => (volumes.get(name)?.nodeId ?? nodeId) !== nodeId)) return false;
-    for (const name of names) if (volumes.get(name) === undefined) this.#tie(name, nodeId);
+    for (const name of names) if (volumes.get(name) === undefined) this.#pin(name, nodeId);
     return true;
   }
 
-  /** The node of the task is lost, and with it the data. */
+  /** The task's node is lost, and with it the data. */
   lose(task: Task): void {
-    for (const name of this.#namesOf(task)) this.#tie(name, task.nodeId);
+    for (const name of this.#namesOf(task)) this.#pin(name, task.nodeId);
   }
 
   #namesOf(task: Task): readonly string[] {
     return clusterVolumesOf(task).filter((name) => !this.#anywhere.has(name));
   }
 
-  #tie(name: string, nodeId: string): void {
+  #pin(name: string, nodeId: string): void {
     const state = `is on ${this.#nodeOf(nodeId)?.description?.hostname || nodeId}`;
     this.#view.volumes.set(name, { nodeId, state });
   }

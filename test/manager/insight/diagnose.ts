@@ -168,7 +168,7 @@ test('with equal uplinks, a device between them is the cause', (t) => {
     report('n1', { front: [failure('n2', MTU, { passesBytes: 1_372 })] }),
     report('n2'),
   );
-  t.regex(problem?.remedy ?? '', /drops packets of 1500 bytes.* 1422, .*--opt mtu=1372$/);
+  t.regex(problem?.remedy ?? '', /drops packets of 1500 bytes.* 1422 \(.*--opt mtu=1372$/);
 });
 
 test('different bridge MTUs are reported, not a device between the nodes', (t) => {

@@ -1,4 +1,4 @@
-/** What a plan says is what then happens. */
+/** Applying a change does what its plan predicted. */
 import assert from 'node:assert/strict';
 import test from 'ava';
 import fc from 'fast-check';
@@ -23,7 +23,7 @@ import {
 } from '#test/_support/plan-world';
 import type { Outcome, PlanWorld } from '#test/_support/plan-world';
 
-/** RUNS and SEED try others. */
+/** Set RUNS and SEED to try other scenarios. */
 const numRuns = Number(process.env['RUNS'] ?? 100);
 const seed = Number(process.env['SEED'] ?? 1);
 
@@ -151,7 +151,7 @@ async function check({ shapes, change: given, ...others }: Scenario): Promise<vo
 }
 
 function compare(plan: ChangePlan, outcome: readonly Outcome[]): void {
-  // What is likely depends on which of several tasks stops first.
+  // Placements marked as likely depend on which of several tasks stops first.
   const sure = planned({ ...plan, tasks: plan.tasks.filter(({ isLikely }) => !isLikely) });
   const isSure = sure.length === plan.tasks.length;
   // Plain errors, so that the smallest scenario is found and shown.
@@ -211,7 +211,7 @@ async function checkStack(given: {
     const plan = await planOf(own, request);
     await answered(own, own.control.deployStack(request.request.deployStack, aCall()));
     await own.world.clock.advance(2 * 3_600_000);
-    // Then everything goes back.
+    // A deployment that fails is rolled back completely.
     if (plan.notes.some((note) => note.startsWith('the deployment would fail'))) break;
     compare(plan, happened(before, runningTasks(own)));
   }
