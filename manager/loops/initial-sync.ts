@@ -7,7 +7,7 @@ export const objectsPerSlice = 2_000;
 
 /**
  * Loads the state at the start of a term in slices, so that a new leader's event loop stays
- * responsive. Commits that arrive meanwhile are queued and applied afterwards, in order.
+ * responsive. Commits that arrive in the meantime are queued and applied afterwards, in order.
  */
 export class InitialSync {
   readonly #pacer: Pacer;

@@ -38,8 +38,8 @@ export class LeaderLoops {
    * Starts the loops in order, each in its own turn of the event loop, since some begin by scanning
    * everything. A loop that fails to start is logged and does not affect the others.
    */
-  async start(makers: LoopFactories): Promise<void> {
-    for (const [name, make] of Object.entries(makers)) {
+  async start(factories: LoopFactories): Promise<void> {
+    for (const [name, make] of Object.entries(factories)) {
       try {
         const loop = make();
         this.#running.push({ name, loop });

@@ -7,20 +7,20 @@ import { durationBuckets } from '#lib';
  * After a pass that took `c` of CPU time, the next one starts at least this many times `c` later.
  */
 const restFactor = 2;
-/** A cheaper pass is followed by the next one at once. */
+/** A cheaper pass is followed by the next one immediately. */
 const cheapPassMs: Ms = 2;
 /** Maximum delay between passes. */
 const restMaxMs: Ms = 1_000;
 /** Number of cheap passes before sockets and timers get a turn. */
 const passesPerTurn = 16;
 const retry = { baseMs: 50, maxMs: 5_000, jitter: 0.5 };
-/** Longest delay of a pass that is due at a time of the wall clock, which may be set meanwhile. */
+/** Maximum timer for a pass that is due at a wall-clock time, since the clock may be changed in the meantime. */
 const timerMaxMs: Ms = 60_000;
-/** A clock that is set back by less is not noticed. */
+/** Smaller backward jumps of the wall clock are ignored. */
 const setBackMinMs: Ms = 10_000;
 
 export interface LoopOptions {
-  /** As in "orchestrator"; used in logs and metrics. */
+  /** E.g. "orchestrator"; used in logs and metrics. */
   readonly name: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -47,7 +47,7 @@ export class ReconcileLoop {
   readonly #passes: Counter;
   readonly #failures: Counter;
   readonly #seconds: Histogram;
-  /** Of the wall clock, at the last pass. */
+  /** How far the wall clock was ahead of the monotonic clock at the last pass. */
   #aheadMs: Ms = -Infinity;
   #timer: { readonly atMs: Ms; readonly timer: Timer } | undefined;
   #ended: Promise<void> = Promise.resolve();

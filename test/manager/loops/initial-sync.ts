@@ -1,4 +1,4 @@
-/** The initial sync of a term runs in slices, as a new leader must serve its cluster at once. */
+/** The initial sync of a term runs in slices, as a new leader must serve its cluster immediately. */
 import test from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { TaskState, TaskStatus } from '#proto';

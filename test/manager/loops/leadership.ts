@@ -62,7 +62,7 @@ test('loops run only on the leader, and one that fails to start does not affect 
   t.is(running.size, 0);
 });
 
-test('a leader that stops transfers leadership, and the next one can write at once', async (t) => {
+test('a leader that stops transfers leadership, and the next one can write immediately', async (t) => {
   const world = new ManagerWorld();
   await threeManagers(world);
   const first = world.nodeIdOf(await world.leader());
