@@ -14,20 +14,20 @@ function isStillValid(tx: ReadTransaction, step: Step): boolean {
   if (service === undefined || service.isRemoving) return false;
   return (
     service.specVersion === step.specVersion &&
-    step.changes.every((one) => isJobAsIs(tx, service, one))
+    step.changes.every((one) => isJobUnchanged(tx, service, one))
   );
 }
 
-/** Whether the node of a new task of a global service still accepts tasks; if not, its next event plans the slot again. */
-function isPlaceOpen(tx: ReadTransaction, serviceId: string, change: Change): boolean {
+/** Whether a new global task's node still accepts tasks; if not, the node's next event replans the slot. */
+function isNodeAccepting(tx: ReadTransaction, serviceId: string, change: Change): boolean {
   const mode = tx.get('service', serviceId)?.spec?.mode?.kind;
   if (change.kind !== 'create' || (mode !== 'global' && mode !== 'globalJob')) return true;
   const node = tx.get('node', change.task.nodeId);
   return node?.status?.state === NodeState.READY && node.spec?.availability === Availability.ACTIVE;
 }
 
-/** Whether the runs are those that the change is based on: a user may have started or ended one. */
-function isJobAsIs(tx: ReadTransaction, { jobStatus }: Service, change: Change): boolean {
+/** Whether the job's runs are unchanged since the change was planned: a user may have started or stopped one. */
+function isJobUnchanged(tx: ReadTransaction, { jobStatus }: Service, change: Change): boolean {
   if (change.kind === 'service')
     return change.jobBefore === undefined || isSame(jobStatus, change.jobBefore);
   if (change.kind !== 'create' || change.task.jobRun === 0) return true;
@@ -42,7 +42,7 @@ function isJobAsIs(tx: ReadTransaction, { jobStatus }: Service, change: Change):
 export function applyStep(tx: WriteTransaction, step: Step): void {
   if (!isStillValid(tx, step)) return;
   for (const change of step.changes)
-    if (isPlaceOpen(tx, step.serviceId, change)) applyChange(tx, step.serviceId, change);
+    if (isNodeAccepting(tx, step.serviceId, change)) applyChange(tx, step.serviceId, change);
 }
 
 function applyChange(tx: WriteTransaction, serviceId: string, change: Change): void {

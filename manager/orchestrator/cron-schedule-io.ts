@@ -1,4 +1,4 @@
-/** Start times of cron expressions, with the time zones that Node.js knows. The clock is an argument. */
+/** Start times of cron expressions, with the time zones that Node.js supports. The clock is an argument. */
 import { Cron } from 'croner';
 import { messageOf } from '#lib';
 import type { Ms } from '#lib';
@@ -27,7 +27,7 @@ export function nextStartMs(schedule: JobSchedule, afterMs: Ms): Ms {
   }
 }
 
-/** The last start that is due at `nowMs`, given one that is. */
+/** The latest start time that is due at `nowMs`; `dueMs` is one that is known to be due. */
 export function lastDueMs(schedule: JobSchedule, dueMs: Ms, nowMs: Ms): Ms {
   const second = Math.floor(nowMs / 1_000) * 1_000 + 1_000;
   try {
@@ -45,7 +45,7 @@ export function scheduleProblem(schedule: JobSchedule): string | undefined {
   try {
     new Intl.DateTimeFormat('en', { timeZone: schedule.timezone || 'UTC' });
   } catch {
-    return `there is no time zone '${schedule.timezone}'`;
+    return `unknown time zone '${schedule.timezone}'`;
   }
   try {
     return parse(schedule).nextRun(new Date(0)) === null ? 'there is no such date' : undefined;

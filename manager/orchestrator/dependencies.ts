@@ -1,4 +1,4 @@
-/** Lets services start once the services that they depend on are there. What has held once is not asked again. */
+/** Lets services start once their dependencies are satisfied. A condition that was met once is not rechecked. */
 import type { Ms } from '#lib';
 import { DependencyCondition, DependencyStatus, NodeState, TaskState } from '#proto';
 import { UpdateState } from '#proto';
@@ -19,7 +19,7 @@ import { isRelevantNodeChange } from './node-table.ts';
 import { progressOf } from './service-progress.ts';
 import type { ServiceProgress } from './service-progress.ts';
 
-/** Whether every slot has a task that has been started with the present spec. */
+/** Whether every slot has a task that has been started with the current spec. */
 function hasStarted(tx: ReadTransaction, service: Service): boolean {
   if (isWaiting(service)) return false;
   const run = service.jobStatus?.lastRun ?? 0;
@@ -28,9 +28,9 @@ function hasStarted(tx: ReadTransaction, service: Service): boolean {
   for (const task of tx.tasksOfService(service.id)) {
     const hasBegun = stateOf(task) >= TaskState.STARTING && stateOf(task) <= TaskState.COMPLETE;
     if (task.jobRun === run && isWanted(task) && hasBegun) started.add(slotKeyOf(task));
-    const isAway =
+    const isOnDownNode =
       isGlobal(service) && tx.get('node', task.nodeId)?.status?.state === NodeState.DOWN;
-    if (isWanted(task) && !isAway && isBefore(service, task)) isOldLeft = true;
+    if (isWanted(task) && !isOnDownNode && awaitsUpdate(service, task)) isOldLeft = true;
   }
   if (isJob(service)) return started.size > 0 || service.jobStatus?.runs.some(isActive) === false;
   if (isOldLeft) return false;
@@ -40,8 +40,8 @@ function hasStarted(tx: ReadTransaction, service: Service): boolean {
   return started.size >= nodes;
 }
 
-/** Whether the task waits for its replacement by an update. */
-function isBefore(service: Service, { specVersion }: Task): boolean {
+/** Whether the task is waiting to be replaced by an update. */
+function awaitsUpdate(service: Service, { specVersion }: Task): boolean {
   const isOpen = isUpdating(service) || updateStateOf(service) === UpdateState.NONE;
   return isOpen && specVersion !== service.specVersion;
 }
@@ -67,7 +67,7 @@ export function judgeDependency(
     tasks: tx.tasksOfService(service.id),
     nowMs,
     sinceMs: service.meta?.createdAtMs ?? 0,
-    // A service that was rolled back is as good as before.
+    // A service that was rolled back still satisfies the dependency.
     isRollback: true,
     isMonitored: false,
     node: (id) => tx.get('node', id),
@@ -116,7 +116,7 @@ function waitingOf(
   return { left, recheckAtMs };
 }
 
-/** The time that a job has waited does not count. */
+/** Resets the start time of active runs: time spent waiting for dependencies does not count. */
 function released(status: JobStatus | undefined, nowMs: Ms): JobStatus | undefined {
   return (
     status && {

@@ -32,7 +32,7 @@ function asOf(service: Service, { spec, specVersion, imageDigests, labels }: Ver
   };
 }
 
-/** The service before its paused update, which has no task left to tell. */
+/** The service as it was before its paused update, for when no old task is left to copy the spec from. */
 function beforeUpdate(service: Service): Service {
   const { previousSpec, previousImageDigests: imageDigests, specVersion } = service;
   if (updateStateOf(service) !== UpdateState.PAUSED || previousSpec === undefined) return service;
@@ -40,7 +40,7 @@ function beforeUpdate(service: Service): Service {
   return asOf(service, { spec, specVersion: specVersion - 1, imageDigests, labels });
 }
 
-/** From which version of the service tasks are made, by slot. */
+/** The version of the service that new tasks are created from, by slot. */
 export interface Versions {
   /** To restart the slot. */
   of(slot: Slot): Service;

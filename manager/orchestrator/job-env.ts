@@ -1,8 +1,8 @@
 import type { ContainerSpec, Task } from '#proto';
 
 /**
- * The task of a job with its run and index in the environment. They are part of its spec, since nodes
- * of older versions do not know them; --env overrides them.
+ * Adds the job's run and index to a task's environment. They go into its spec, since nodes running
+ * older versions do not set them; --env overrides them.
  */
 export function withJobEnv(task: Task): Task {
   const { spec, slot, jobRun } = task;

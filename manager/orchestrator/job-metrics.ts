@@ -3,14 +3,14 @@ import { JobRunState } from '#proto';
 import type { Step } from './plan.ts';
 import { isActive } from './job-runs.ts';
 
-/** Counts how runs of jobs end, for alerts about those that fail or are skipped. */
+/** Counts job runs by result, for alerts on failed or skipped runs. */
 export class JobMetrics {
   readonly #ended: Counter;
 
   constructor(metrics: Metrics) {
     this.#ended = metrics.counter(
       'tessera_job_runs_total',
-      'Runs of jobs that have ended, and scheduled ones that were skipped.',
+      'Job runs that have finished, and scheduled runs that were skipped.',
       ['result'],
     );
   }

@@ -5,13 +5,13 @@ import { mayStillRun } from './plan-slot.ts';
 import type { Slot } from '../tasks/slot.ts';
 import { isStopped, isWanted } from '../tasks/task-state.ts';
 
-/** Tasks that run at once; Infinity = all. */
+/** Maximum concurrent tasks; Infinity = no limit. */
 export function limitOf({ spec }: Service): number {
   const mode = spec?.mode;
   return (mode?.kind === 'replicatedJob' && mode.replicatedJob.maxConcurrent) || Infinity;
 }
 
-/** Runs, is going to, or has not stopped yet; not if it was given up with its node. */
+/** The task is running, will run, or has not stopped yet; false if it was abandoned with its node. */
 const isUnderWay = (context: PlanContext, task: Task): boolean =>
   (isWanted(task) && !isStopped(task)) || mayStillRun(context, task);
 
@@ -21,7 +21,7 @@ function countIn(context: PlanContext, { tasks }: Slot): number {
   return count;
 }
 
-/** What the tasks of these slots leave of it; negative after the limit was lowered. */
+/** What is left of `room` after counting these slots' tasks; negative after the limit was lowered. */
 export function roomBeside(context: PlanContext, room: number, slots: readonly Slot[]): number {
   if (room === Infinity) return room;
   return slots.reduce((left, slot) => left - countIn(context, slot), room);
@@ -33,7 +33,7 @@ export interface SharedRoom {
   readonly left: number;
 }
 
-/** Slots that lost their task come before new ones. A task that has to stop keeps its room until then. */
+/** Slots that lost their task come before new ones. A stopping task counts against the limit until it stops. */
 export function shareRoom(context: PlanContext, slots: readonly Slot[], room: number): SharedRoom {
   if (room === Infinity)
     return { open: slots.map((slot) => ({ slot, mayCreate: true })), left: room };

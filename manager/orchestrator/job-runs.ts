@@ -7,7 +7,7 @@ import { clockDifferenceMaxMs } from '../tasks/past-time.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { lastDueMs, nextStartMs } from './cron-schedule-io.ts';
 
-/** Runs of one job in progress; further starts are skipped. */
+/** Maximum runs in progress per job; further starts are skipped. */
 export const activeRunsMax = 100;
 
 export const isActive = ({ state }: JobRun): boolean => state === JobRunState.RUNNING;
@@ -16,7 +16,7 @@ export interface RunStart {
   readonly nowMs: Ms;
   /** 0 = not scheduled. */
   readonly scheduledAtMs: Ms;
-  /** Whether it ends the runs in progress. */
+  /** Whether it stops the runs in progress. */
   readonly isReplacing: boolean;
 }
 
@@ -29,8 +29,8 @@ export function withNewRun(status: JobStatus, start: RunStart): JobStatus {
 }
 
 /**
- * A job after the user has created or updated it: an unscheduled one runs again, which ends and
- * forgets its previous run.
+ * A job after the user has created or updated it: an unscheduled one runs again, which stops and
+ * discards its previous run.
  */
 export function withJobStatus(service: Service, before: Service | undefined, nowMs: Ms): Service {
   const status = before?.jobStatus ?? JobStatus.create();
@@ -57,7 +57,7 @@ export function withRequestedRun({ spec, jobStatus }: Service, nowMs: Ms): JobSt
     : withNewRun(status, { ...start, isReplacing: isReplacing(schedule) });
 }
 
-/** Why a run cannot start because of those in progress. */
+/** Why the runs in progress prevent a new run; undefined if they do not. */
 export function whyNotStarted({ spec, jobStatus }: Service): string | undefined {
   const schedule = scheduleOf(spec);
   const active = (jobStatus?.runs ?? []).filter(isActive);
@@ -81,8 +81,8 @@ function isSameTime(a: JobSchedule | undefined, b: JobSchedule): boolean {
 }
 
 /**
- * Starts or skips the scheduled run that is due. After a time without a leader only the last missed
- * one is started.
+ * Starts or skips the scheduled run that is due. After a period without a leader, only the last missed
+ * run is started.
  */
 export function withDueStart(service: Service, status: JobStatus, nowMs: Ms): JobStatus {
   const schedule = scheduleOf(service.spec);
@@ -98,7 +98,7 @@ export function withDueStart(service: Service, status: JobStatus, nowMs: Ms): Jo
     : { ...next, skippedAtMs: dueMs, skippedReason };
 }
 
-/** A clock that was ahead has left out starts before the next one: they are due after all. */
+/** If a clock that was ahead skipped starts that are still in the future, moves the next start back to the first. */
 function withoutGap(schedule: JobSchedule, status: JobStatus, nowMs: Ms): JobStatus {
   const { nextStartAtMs } = status;
   if (nextStartAtMs <= nowMs + clockDifferenceMaxMs) return status;
@@ -114,7 +114,7 @@ function whyTooLate({ startingDeadlineMs }: JobSchedule, lateMs: Ms): string | u
     : undefined;
 }
 
-/** Forgets finished runs beyond the history limits, and those older than `ttlMs`. */
+/** Drops finished runs beyond the history limits, and those older than `ttlMs`. */
 export function withoutOldRuns(
   status: JobStatus,
   schedule: JobSchedule,

@@ -1,4 +1,4 @@
-/** Which slots of a run are done, under way or still to be opened. */
+/** Which slots of a run are done, in progress or still to be created. */
 import { NodeState, TaskState } from '#proto';
 import type { JobRun, Node, Service, Task } from '#proto';
 import { divideGlobal, judgeGlobal } from './global.ts';
@@ -10,17 +10,17 @@ import type { Slot } from '../tasks/slot.ts';
 import { isEndedByItself, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 
 /** Where a task can be created, as for `newTask`. */
-export type Place = Pick<Slot, 'number' | 'nodeId'>;
+export type SlotPosition = Pick<Slot, 'number' | 'nodeId'>;
 
 export interface RunSlots {
   /** Number of slots with a completed task. */
   readonly completed: number;
-  /** Those of them with other tasks, too. */
+  /** Completed slots that also have other tasks. */
   readonly repeated: readonly Slot[];
   readonly open: readonly { readonly slot: Slot; readonly mayCreate: boolean }[];
-  /** They do not belong to the run any more; their tasks stop. */
+  /** Slots that no longer belong to the run; their tasks stop. */
   readonly left: readonly Slot[];
-  readonly missing: readonly Place[];
+  readonly missing: readonly SlotPosition[];
   /** Failed tasks of the run. */
   readonly failures: number;
   /** A task runs or can be created. */
@@ -33,7 +33,7 @@ const isComplete = (task: Task): boolean => stateOf(task) === TaskState.COMPLETE
 
 export const isFailed = (task: Task): boolean => isEndedByItself(task) && !isComplete(task);
 
-/** Failed tasks of the slot in its run. The newest task knows how many there were before it. */
+/** Failed tasks of the slot in its run. The newest task records the number of earlier failures. */
 export function failuresOf(slot: Slot): number {
   const last = slot.tasks.length === 1 ? slot.tasks[0] : membersOf(slot).at(-1);
   return last === undefined ? 0 : last.jobFailures + Number(isFailed(last));
@@ -78,21 +78,25 @@ export function divideCompletions(
   const { completed, failures, repeated } = sorted;
   const shared = shareRoom(context, sorted.open, roomBeside(context, room, slots));
   const count = Math.min(completions - present, shared.left);
-  const missing = count > 0 ? freePlaces(slots, completions, count) : [];
+  const missing = count > 0 ? freePositions(slots, completions, count) : [];
   const isBusy = completed < completions;
   const { open } = shared;
   return { completed, failures, repeated, open, left, missing, isBusy, isWaiting: false };
 }
 
 /** The lowest free slots. */
-function freePlaces(slots: readonly Slot[], completions: number, count: number): readonly Place[] {
+function freePositions(
+  slots: readonly Slot[],
+  completions: number,
+  count: number,
+): readonly SlotPosition[] {
   const isTaken = new Uint8Array(completions + 1);
   for (const slot of slots)
     if (slot.number <= completions && isFilled(slot)) isTaken[slot.number] = 1;
-  const places: Place[] = [];
-  for (let number = 1; number <= completions && places.length < count; number++)
-    if (isTaken[number] === 0) places.push({ number, nodeId: '' });
-  return places;
+  const positions: SlotPosition[] = [];
+  for (let number = 1; number <= completions && positions.length < count; number++)
+    if (isTaken[number] === 0) positions.push({ number, nodeId: '' });
+  return positions;
 }
 
 export function divideNodes(

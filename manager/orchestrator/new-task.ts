@@ -13,14 +13,14 @@ export interface NewTaskOptions {
   readonly restartCount: number;
 }
 
-/** Start at once, with no restarts counted. */
+/** Start immediately, with no restarts counted. */
 export const runNow: NewTaskOptions = {
   desiredState: TaskState.RUNNING,
   runNotBeforeMs: 0,
   restartCount: 0,
 };
 
-/** Creates a task from the service's present spec: PENDING, or NEW if it needs addresses first. */
+/** Creates a task from the service's current spec: PENDING, or NEW if it needs addresses first. */
 export function newTask(
   context: PlanContext,
   service: Service,

@@ -91,7 +91,7 @@ export class NodeTable {
     return this.#down.keys();
   }
 
-  /** How long this process has seen the node DOWN: independent of clocks that are set, and of earlier leaders. */
+  /** How long this process has seen the node DOWN: independent of wall-clock changes and of earlier leaders. */
   downForMs({ id }: Node): Ms {
     const sinceMs = this.#down.get(id);
     return sinceMs === undefined ? 0 : this.#monotonic() - sinceMs;

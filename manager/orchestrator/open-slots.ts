@@ -4,10 +4,10 @@ import { newTask, runNow } from './new-task.ts';
 import { stepOf } from './plan.ts';
 import type { PlanContext, SlotQuota, Step } from './plan.ts';
 
-/** New slots between two checks of the time. */
+/** Slots created between two checks of the time limit. */
 const openedPerCheck = 25;
 
-/** Creates a task per missing slot, one step each, within the quota. `version`: what the tasks are made from. */
+/** Creates a task per missing slot, one step each, within the quota. `version`: the service version to use. */
 export function openSlots(
   context: PlanContext,
   service: Service,
@@ -16,9 +16,9 @@ export function openSlots(
   version: Service = service,
 ): readonly Step[] {
   const steps: Step[] = [];
-  // A former task of the slot may still be stopping: the next plan checks that.
-  const isAlone = service.spec?.task?.isAtMostOne === true;
-  const options = isAlone ? { ...runNow, desiredState: TaskState.READY } : runNow;
+  // A previous task of the slot may still be stopping: the next plan checks that.
+  const isAtMostOne = service.spec?.task?.isAtMostOne === true;
+  const options = isAtMostOne ? { ...runNow, desiredState: TaskState.READY } : runNow;
   for (const place of places) {
     if (steps.length >= slotsMax) break;
     if (steps.length > 0 && steps.length % openedPerCheck === 0 && isLate()) break;

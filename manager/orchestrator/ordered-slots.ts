@@ -1,4 +1,4 @@
-/** Services whose slots start one after the other, and end in reverse. Pure. */
+/** Services whose slots start one at a time, and stop in reverse order. Pure. */
 import { never } from './plan.ts';
 import type { PlanContext } from './plan.ts';
 import { endsAtMs } from './plan-slot.ts';
@@ -12,7 +12,8 @@ const isServing = (slot: Slot | undefined): boolean =>
 
 /**
  * At most one slot to create, the lowest free one, once all slots below it are running and ready. At most one to remove, the
- * highest, once the one above has stopped. Others wait for the next change of a task, or for its certain end on a lost node.
+ * highest, once the one above has stopped. The rest wait for the next task change, or until a task on a lost node
+ * has certainly stopped.
  */
 export function divideOrdered(
   context: PlanContext,

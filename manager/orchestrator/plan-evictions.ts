@@ -1,4 +1,4 @@
-/** Decides which tasks must leave a node in its present state. Pure. */
+/** Decides which tasks must leave a node in its current state. Pure. */
 import type { Ms } from '#lib';
 import { NodeState } from '#proto';
 import type { Node, Resources, Service, Task } from '#proto';
@@ -22,7 +22,7 @@ export interface EvictionPlan {
 }
 
 /**
- * The service's present constraints count, not the task's copy. If only an update changed them, so
+ * The service's current constraints apply, not the task's copy. If only an update changed them, so
  * that the task's own constraints still hold, the update replaces the task.
  */
 function isMisplaced(task: Task, service: Service, node: Node): boolean {

@@ -27,11 +27,11 @@ import { changedAtMs, isStopped, isWanted, stateOf } from '../tasks/task-state.t
 
 /** Failed tasks of an earlier run stay this long, so that their logs can be read after a rollback has begun the next run. */
 const keepFailedMs: Ms = 15_000;
-/** Longer delays are rechecked on the way, since timers have a limit of 24 days. */
+/** Longer delays are split into several rechecks, since timers have a limit of 24 days. */
 const recheckMaxMs: Ms = 24 * 3_600_000;
 
 interface RunPlan {
-  /** As it is from now on; the same object if nothing changes. */
+  /** The updated run; the same object if nothing changes. */
   readonly run: JobRun;
   readonly steps: readonly Step[];
   readonly slotRechecks: readonly SlotRecheck[];
@@ -90,7 +90,7 @@ export function planJob(
   };
 }
 
-/** Until when the slot of an earlier run stays; 0 = its tasks are removed. */
+/** Until when a slot of an earlier run is kept; 0 = its tasks are removed. */
 function logsUntilMs(slot: Slot, nowMs: Ms): Ms {
   const members = membersOf(slot);
   const last = members.findLast(isFailed);
@@ -181,11 +181,11 @@ function endOf(
   }
   const deadlineMs = deadlineMsOf(service);
   return run.startedAtMs + deadlineMs <= nowMs
-    ? failed(`it was not complete at its deadline, ${deadlineMs / 1_000} s after its start`)
+    ? failed(`it did not complete within its deadline of ${deadlineMs / 1_000} s`)
     : undefined;
 }
 
-/** The last task of a slot that gets no other one, because of the restart policy. */
+/** The last task of a slot, if the restart policy allows no replacement. */
 function lostTask(service: Service, slot: Slot): Task | undefined {
   const members = membersOf(slot);
   const last = members.at(-1);
@@ -242,12 +242,12 @@ function ofRun({ number: jobRun }: JobRun, change: Change, slot?: Slot): Change 
 
 function stopUnneeded(service: Service, { left, repeated }: RunSlots): Step[] {
   return [
-    ...stopAll(service, left, 'it does not belong to the job any more'),
+    ...stopAll(service, left, 'no longer part of the job'),
     ...stopAll(service, repeated, 'another task has completed'),
   ];
 }
 
-/** Stops what is left of these slots; completed tasks stay as they are. */
+/** Stops the remaining tasks of these slots; completed tasks stay as they are. */
 function stopAll(service: Service, slots: readonly Slot[], message: string): readonly Step[] {
   return slots.flatMap((slot) => {
     const changes = membersOf(slot)

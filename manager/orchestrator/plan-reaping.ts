@@ -14,8 +14,8 @@ export const orphanAfterMs: Ms = 24 * 3_600_000;
 
 /**
  * Whether a task marked for removal can be deleted: it does not run on any node that can be
- * reached. One of a slot that may have only one task stays until it has ended for certain, unless
- * its service is removed too: the slot could get a new one.
+ * reached. An at-most-one task is kept until it has certainly stopped, because its slot could get a
+ * new task, unless its service is being removed too.
  */
 export function isRemovable(
   task: Task,
@@ -49,7 +49,7 @@ export function orphanAtMs(
   return Math.max(givenUpAtMs, staysUntilMs ?? -Infinity);
 }
 
-/** The completion of a slot counts as long as its run is kept. */
+/** A completed job task is kept as long as its run is: it records that the slot has completed. */
 const isCompletion = (task: Task): boolean =>
   task.jobRun > 0 && stateOf(task) === TaskState.COMPLETE;
 
@@ -59,7 +59,7 @@ export interface SlotReaping {
   /** Number of tasks to keep, including the running or last one; negative keeps all. */
   readonly historyLimit: number;
   readonly isServiceGone?: boolean;
-  /** The next task of the slot gets the addresses of the last. */
+  /** The slot's next task gets the previous task's addresses. */
   readonly keepsAddresses?: boolean;
 }
 
@@ -75,7 +75,7 @@ export function planSlotReaping(input: SlotReaping): readonly Task[] {
     : reaped.filter((task) => task !== holder);
 }
 
-/** The task that had an address last. */
+/** The task that most recently had an address. */
 function lastHolder(tasks: readonly Task[]): Task | undefined {
   let holder: Task | undefined;
   for (const task of tasks)

@@ -65,7 +65,7 @@ function planReplicated(
   const versions = versionsOf(service, kept, comparer);
   const rest = planLive(context, { service, slots: kept, comparer, versions }, () => true);
   const places = missing.map((number) => ({ number, nodeId: '' }));
-  const opened = openPlaces(context, service, places, quota, versions);
+  const opened = openMissingSlots(context, service, places, quota, versions);
   const isUnfinished = !isWaiting(service) && opened.length < missing.length;
   return {
     ...rest,
@@ -99,13 +99,13 @@ function planGlobal(
   const live = { service, slots: kept, comparer, versions };
   const rest = planLive(context, live, (slot) => !closed.has(slot));
   const places = divided.missing.map((nodeId) => ({ number: 0, nodeId }));
-  const opened = openPlaces(context, service, places, quota, versions);
+  const opened = openMissingSlots(context, service, places, quota, versions);
   const isUnfinished = !isWaiting(service) && opened.length < places.length;
   return { ...rest, steps: [...steps, ...opened, ...rest.steps], isUnfinished };
 }
 
-/** Creates a task for each place. One that would be the first of its spec waits for the dependencies of the service. */
-function openPlaces(
+/** Creates a task for each missing slot. Tasks with the new spec wait for the service's dependencies. */
+function openMissingSlots(
   context: PlanContext,
   service: Service,
   places: Parameters<typeof openSlots>[2],
@@ -152,7 +152,7 @@ function planLive(
     steps.push(stepOf(service, plan.changes));
     busy.add(slot);
   }
-  // An update does not wait for a node without a task that may not get one.
+  // An update does not wait for a node that has no task and cannot get one.
   const open = slots.filter((slot) => mayCreate(slot) || membersOf(slot).some(isWanted));
   const update = planUpdate(context, { service, slots: open, busy, comparer, mayCreate });
   return { steps: [...steps, ...update.steps], recheckAtMs: update.recheckAtMs, slotRechecks };

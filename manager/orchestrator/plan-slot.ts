@@ -69,7 +69,7 @@ function judgeDownNode(
   return leave(isLate ? 'toleration of the unreachable node expired' : 'node is down');
 }
 
-/** A DOWN node, with the time from which this manager knows it if the stored one is in the future. */
+/** The DOWN node; if its stored timestamp is in the future, uses the time this manager first saw it DOWN. */
 function sinceWhenDown(context: PlanContext, node: Node): Node {
   const { status } = node;
   if (status === undefined || status.changedAtMs <= context.nowMs) return node;
@@ -92,7 +92,7 @@ function judgeNode(context: PlanContext, service: Service, task: Task): NodeVerd
   if (node.spec?.drainIgnoresBudgets === true)
     return leave('node is drained, disruption budgets ignored', true);
   if (context.budgets.allows(task))
-    return leave(isDrained ? 'node is drained' : 'its volume moves to another node', true);
+    return leave(isDrained ? 'node is drained' : 'its volume is moving to another node', true);
   return { kind: 'later', recheckAtMs: context.nowMs + budgetRetryMs, isForBudget: true };
 }
 
@@ -115,7 +115,7 @@ export function mayStillRun(context: PlanContext, task: Task): boolean {
   return endsAtMs(context, task) > context.nowMs;
 }
 
-/** When a task that should stop has ended for certain. Infinity = its node is going to report it. */
+/** When a task that should stop has certainly stopped. Infinity = not until its node reports it. */
 export function endsAtMs(context: PlanContext, task: Task): Ms {
   if (!isOnNode(task)) return 0;
   const node = context.node(task.nodeId);
@@ -124,7 +124,7 @@ export function endsAtMs(context: PlanContext, task: Task): Ms {
   return context.nowMs + leaseLeftMs(context, node, task);
 }
 
-/** How long a task of a DOWN node may still run there, if its slot may have only one; else 0. */
+/** How long an at-most-one task may still be running on its DOWN node; 0 for other tasks. */
 function leaseLeftMs(context: PlanContext, node: Node, { spec }: Task): Ms {
   if (spec?.isAtMostOne !== true) return 0;
   return Math.max(0, replaceAfterMs(spec) - (context.downForMs?.(node) ?? Infinity));
@@ -135,7 +135,7 @@ export function desire(task: Task, state: TaskState, message = ''): Change {
 }
 
 /**
- * Brings the slot to exactly one wanted task, or two during a start-first update. With `mayCreate`
+ * Brings the slot to exactly one desired task, or two during a start-first update. With `mayCreate`
  * false (a paused node) no task is created. Idempotent: planning again after applying the changes
  * yields none.
  */
@@ -175,7 +175,7 @@ export function planSlot(
     const replacement = replace(context, service, slot, members);
     if (replacement !== undefined) changes.push({ kind: 'create', task: replacement });
   }
-  // Also those of a slot that was removed, and is wanted again.
+  // Includes tasks marked for removal, in case the slot was removed and is now needed again.
   const stopping = slot.tasks.filter((task) => !kept.includes(task));
   for (const task of kept) {
     if (task.desiredState !== TaskState.READY) continue;
@@ -187,8 +187,8 @@ export function planSlot(
 }
 
 /**
- * Of several wanted tasks the newest stays, and until it runs, the newest running one: a
- * start-first update switches in between.
+ * Of several desired tasks, keeps the newest and, until it runs, the newest running one. This is how a
+ * start-first update switches over.
  */
 function handOver(staying: readonly Task[], changes: Change[]): readonly Task[] {
   const newest = staying[staying.length - 1];
@@ -202,7 +202,7 @@ function handOver(staying: readonly Task[], changes: Change[]): readonly Task[] 
 
 /**
  * Waits out the restart delay of a task that failed during it, e.g. because its image could not be
- * pulled: otherwise the next one would fail at once, without any delay.
+ * pulled: otherwise the next one would fail immediately, without any delay.
  */
 function heldUntil(service: Service, members: readonly Task[], nowMs: Ms): Ms {
   const last = members[members.length - 1];
@@ -221,11 +221,11 @@ function replace(
   const config = restartConfigOf(service.spec?.task);
   const decision = decideRestart(members, last, config, context.random);
   if (decision.kind === 'leave') return undefined;
-  // A changed spec is tried at once: the failures are those of the earlier one.
+  // A changed spec is tried immediately: the failures belong to the previous spec.
   const isChanged = last.specVersion !== service.specVersion;
   const { delayMs, restartCount } = isChanged ? { delayMs: 0, restartCount: 0 } : decision;
-  const isAlone = service.spec?.task?.isAtMostOne === true;
-  const mustWait = delayMs > 0 || isAlone || members.some((task) => mayStillRun(context, task));
+  const isAtMostOne = service.spec?.task?.isAtMostOne === true;
+  const mustWait = delayMs > 0 || isAtMostOne || members.some((task) => mayStillRun(context, task));
   return newTask(context, service, slot, {
     desiredState: mustWait ? TaskState.READY : TaskState.RUNNING,
     runNotBeforeMs: delayMs > 0 ? context.nowMs + delayMs : 0,
@@ -234,8 +234,8 @@ function replace(
 }
 
 /**
- * When a waiting task may run: after its delay, and once its predecessor has stopped. If the slot may have only one task, it
- * waits without a limit, and is planned again at the end of the lease.
+ * When a waiting task may run: after its delay, and once its predecessor has stopped. An at-most-one task waits
+ * without a time limit, and is planned again when the lease expires.
  */
 function runsAtMs(context: PlanContext, task: Task, stopping: readonly Task[]): Ms {
   const running = stopping.filter((other) => mayStillRun(context, other));

@@ -40,8 +40,8 @@ interface Progress {
   readonly failed: SlotProgress[];
   readonly stuck: SlotProgress[];
   underWayCount: number;
-  /** Slots of a global service that wait for their lost node. The others do not wait for them. */
-  awayCount: number;
+  /** Slots of a global service that wait for their lost node. They do not block the other slots. */
+  onDownNodeCount: number;
   /** Slots that are outdated or were updated. */
   totalCount: number;
   recheckAtMs: Ms;
@@ -61,7 +61,7 @@ export function planUpdate(context: PlanContext, input: UpdateInput): Plan {
   if (state === UpdateState.NONE && !isAnyOutdated(input)) {
     // All tasks match the new spec already: report completion, or clients would wait for it
     // forever.
-    if (!isAnyOfBefore(input)) return emptyPlan;
+    if (!hasTaskOfOlderVersion(input)) return emptyPlan;
     const step = withStatus(service, {
       state: UpdateState.COMPLETED,
       startedAtMs: context.nowMs,
@@ -96,8 +96,8 @@ export function planUpdate(context: PlanContext, input: UpdateInput): Plan {
   steps.push(...begun);
   if (canary.isDone && begun.length === 0 && context.nowMs >= progress.watchedAtMs)
     return { ...emptyPlan, steps: [...steps, waiting(service, progress)] };
-  const { underWayCount, outdated, awayCount } = progress;
-  const isDone = begun.length + underWayCount + outdated.length + awayCount === 0;
+  const { underWayCount, outdated, onDownNodeCount } = progress;
+  const isDone = begun.length + underWayCount + outdated.length + onDownNodeCount === 0;
   if (!isDone) {
     const watchedAtMs = canary.isDone ? progress.watchedAtMs : never;
     return { steps, recheckAtMs: Math.min(progress.recheckAtMs, watchedAtMs), slotRechecks: [] };
@@ -114,7 +114,7 @@ function failureOf({ failed, totalCount }: Progress, config: UpdateConfig): Task
   return ratio > config.maxFailureRatio ? failed[0]?.failure : undefined;
 }
 
-/** Until the promotion all failures of canary tasks count, not only those in their monitoring periods. */
+/** Until the update is promoted, all canary failures count, not only those in their monitoring periods. */
 function planWaiting(context: PlanContext, input: UpdateInput, config: UpdateConfig): Plan {
   const { service } = input;
   const failure = failureOf(measure(context, input, { ...config, monitorMs: Infinity }), config);
@@ -142,7 +142,7 @@ function isOneOutdated(tasks: readonly Task[], comparer: TaskComparer): boolean 
   return false;
 }
 
-function isAnyOfBefore({ service, slots }: UpdateInput): boolean {
+function hasTaskOfOlderVersion({ service, slots }: UpdateInput): boolean {
   for (const { tasks } of slots)
     for (const task of tasks)
       if (isWanted(task) && task.specVersion !== service.specVersion) return true;
@@ -155,7 +155,7 @@ function measure(context: PlanContext, input: UpdateInput, config: UpdateConfig)
     failed: [],
     stuck: [],
     underWayCount: 0,
-    awayCount: 0,
+    onDownNodeCount: 0,
     totalCount: 0,
     recheckAtMs: never,
     watchedAtMs: 0,
@@ -166,7 +166,7 @@ function measure(context: PlanContext, input: UpdateInput, config: UpdateConfig)
     if (isBusy) progress.underWayCount++;
     if (one.kind === 'untouched') continue;
     if (one.kind !== 'done' && context.node(slot.nodeId)?.status?.state === NodeState.DOWN) {
-      progress.awayCount++;
+      progress.onDownNodeCount++;
       continue;
     }
     progress.totalCount++;
@@ -200,7 +200,7 @@ function canaryOf(service: Service, { outdated, totalCount, underWayCount }: Pro
   return { room, isDone };
 }
 
-/** Updates as many outdated slots as the parallelism allows. `roomMax`: slots that were not tried yet. */
+/** Updates as many outdated slots as the parallelism allows. `roomMax`: limit on slots that were not tried yet. */
 function begin(
   context: PlanContext,
   input: UpdateInput,
@@ -212,7 +212,7 @@ function begin(
   const ready = progress.outdated.filter(
     (one) => one.retryAtMs <= context.nowMs && one.giveUp.length === 0 && input.mayCreate(one.slot),
   );
-  // Slots without a running task, then those of an unfinished update. Never by chance: plans of changes name the nodes.
+  // First slots without a running task, then those of an unfinished update. Deterministic: change plans name nodes.
   ready.sort(
     (a, b) =>
       Number(a.isServing) - Number(b.isServing) ||
@@ -248,7 +248,7 @@ function started(context: PlanContext, service: Service, isRollback: boolean): S
     startedAtMs: context.nowMs,
     completedAtMs: 0,
     message: isRollback ? 'rollback in progress' : 'update in progress',
-    // Of an earlier update.
+    // Left over from an earlier update.
     resumedAtMs: undefined,
     canary: undefined,
   });
@@ -262,7 +262,7 @@ function completed(context: PlanContext, service: Service, isRollback: boolean):
   });
 }
 
-/** The canary tasks run: the rest follows when a user promotes the update. */
+/** The canary tasks are running: the rest follow when a user promotes the update. */
 function waiting(service: Service, { outdated, totalCount }: Progress): Step {
   const name = service.spec?.name ?? '';
   return withStatus(service, {

@@ -12,9 +12,9 @@ export interface PlanContext {
   nodes(): Iterable<Node>;
   /** When tasks of a DOWN node are replaced; Infinity while too many nodes are DOWN. */
   replaceAtMs(node: Node): Ms;
-  /** What the task's volumes mean for its node; left out: it has none. */
+  /** Whether the task's volumes make it leave its node or hold it there; omitted: no task has volumes. */
   readonly volumeVerdict?: (task: Task) => VolumeVerdict;
-  /** How long this leader has seen the DOWN node that way; default: long enough. */
+  /** How long this leader has seen the node as DOWN; default: long enough. */
   downForMs?(node: Node): Ms;
   /** Limits how many tasks leave drained nodes; planned stops are deducted. */
   readonly budgets: Pick<DisruptionBudgets, 'allows' | 'take'>;
@@ -39,7 +39,7 @@ export type Change =
   | {
       readonly kind: 'service';
       readonly set: Partial<Service>;
-      /** The step has no effect if the runs of the job are different by then. */
+      /** The step has no effect if the job's runs have changed by then. */
       readonly jobBefore?: JobStatus;
     };
 

@@ -33,10 +33,11 @@ export function replaceSlot(
   const changes: Change[] = isStartFirst
     ? []
     : members.filter(isWanted).map((task) => desire(task, TaskState.SHUTDOWN, message));
-  const isAlone = service.spec?.task?.isAtMostOne === true;
-  const mustWait = !isStartFirst && (isAlone || members.some((task) => mayStillRun(context, task)));
+  const isAtMostOne = service.spec?.task?.isAtMostOne === true;
+  const mustWait =
+    !isStartFirst && (isAtMostOne || members.some((task) => mayStillRun(context, task)));
   const desiredState = mustWait ? TaskState.READY : TaskState.RUNNING;
-  const made = newTask(context, service, slot, { ...runNow, desiredState, restartCount });
-  const task = movedFromNodeId === '' ? made : { ...made, movedFromNodeId };
+  const created = newTask(context, service, slot, { ...runNow, desiredState, restartCount });
+  const task = movedFromNodeId === '' ? created : { ...created, movedFromNodeId };
   return stepOf(service, [...changes, { kind: 'create', task }]);
 }

@@ -19,7 +19,7 @@ export class ReplacedFiles implements LeaderLoop {
   readonly #options: LoopDependencies;
   readonly #loop: ReconcileLoop;
   #watch: Subscription | undefined;
-  /** There may be replaced revisions that no stack keeps: changes of services and tasks matter. */
+  /** There may be replaced revisions that no stack keeps: service and task changes must trigger a pass. */
   #isWaiting = true;
 
   constructor(options: LoopDependencies) {
@@ -76,7 +76,7 @@ export class ReplacedFiles implements LeaderLoop {
   }
 }
 
-/** As long as that is kept, nothing else matters. */
+/** Whether a stack revision refers to it, which keeps it regardless of services and tasks. */
 function isOfStackRevision(tx: ReadTransaction, id: string): boolean {
   for (const _ of tx.byIndex('stackRevision', 'file', id)) return true;
   return false;
@@ -93,6 +93,6 @@ function isNeeded(tx: ReadTransaction, id: string): boolean {
   return false;
 }
 
-/** Whether a task that has ended may be restarted with its own version, even one before the previous. */
+/** Whether a task that has ended may be restarted with its own version, even one older than the previous spec. */
 const mayRestartOldTasks = (service: Service): boolean =>
   isUpdatePaused(service) || canaryMaxOf(service) !== Infinity;

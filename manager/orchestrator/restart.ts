@@ -27,7 +27,7 @@ export function ranSinceMs(task: Task): Ms {
   return task.status?.runningAtMs || Math.max(createdAtMs(task), task.runNotBeforeMs);
 }
 
-/** When the restart delay of the task is over; 0 = it has none, or its end was set by a clock that was ahead. */
+/** When the task's restart delay expires; 0 = it has none, or the expiry was set by a clock that was ahead. */
 export function delayedUntilMs({ spec, runNotBeforeMs }: Task, nowMs: Ms): Ms {
   const { delayMaxMs } = restartConfigOf(spec);
   return runNotBeforeMs > nowMs + delayMaxMs * (1 + jitter) ? 0 : runNotBeforeMs;
@@ -83,7 +83,7 @@ export function isGivenUp(tasks: readonly Task[], last: Task, config: RestartCon
 }
 
 /**
- * Decides about a slot whose newest task `last` has ended or is being stopped. `tasks`: all tasks
+ * Decides whether to restart a slot whose newest task `last` has ended or is being stopped. `tasks`: all tasks
  * of the slot, including `last`.
  */
 export function decideRestart(

@@ -1,7 +1,7 @@
 /**
  * Reconciles the tasks of all services, replicated and global, with their specs. On start it checks
- * everything, afterwards only services, slots and nodes affected by events. It is the only one to
- * create tasks, to write a service's update status and to roll back; the constraint enforcer and
+ * everything, afterwards only services, slots and nodes affected by events. It is the only loop that
+ * creates tasks, writes a service's update status and rolls back; the constraint enforcer and
  * preemption also raise a task's desired state.
  */
 import { Pacer } from '#lib';
@@ -67,7 +67,7 @@ export class ServiceOrchestrator implements LeaderLoop {
   readonly #created: Counter;
   readonly #jobs: JobMetrics;
   readonly #pacer: Pacer;
-  /** Of the last pass. */
+  /** Steps in the last pass. */
   #stepCount = 0;
   #held: ReadonlySet<string> = new Set();
   #first: InitialSync | undefined;
@@ -265,7 +265,7 @@ export class ServiceOrchestrator implements LeaderLoop {
   #planSlots(tx: ReadTransaction, context: PlanContext, steps: Step[], slice: Pacer): void {
     for (const [serviceId, keys] of this.#dirtySlots) {
       const service = tx.get('service', serviceId);
-      // Every change of a task concerns the whole service.
+      // For these services, any task change can affect the whole service.
       if (service === undefined || isOpen(service) || isJob(service) || isOrdered(service))
         this.#dirtyServices.add(serviceId);
       const isWhole = service === undefined || this.#dirtyServices.has(serviceId);

@@ -1,5 +1,5 @@
 /**
- * How far a service is after its last change: whether all of its tasks are there, still expected, or given up. Pure.
+ * A service's progress since its last change: whether its tasks are all up, still starting, or have failed. Pure.
  * Stacks wait for it, and so do services that depend on others.
  */
 import { shortId } from '#lib';
@@ -26,10 +26,10 @@ import { TaskComparer } from '../tasks/task-comparer.ts';
 import { isEndedByItself, isRunning, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 import { isPausedByUser, updateStateOf } from '../tasks/update-state.ts';
 
-/** A new service has failed if its tasks have ended this many times in a row, */
+/** A new service has failed if its tasks have exited this many times in a row, */
 const failuresMax = 3;
-/** and this long after its start: what it needs may be starting, too. */
-const patienceMs: Ms = 60_000;
+/** and this much time has passed since its start: services that it needs may still be starting. */
+const failureGraceMs: Ms = 60_000;
 
 export type ServiceProgress =
   | { readonly kind: 'done' }
@@ -40,12 +40,12 @@ export type ServiceProgress =
 
 export interface ProgressInput {
   readonly service: Service;
-  /** All of the service. */
+  /** All of the service's tasks. */
   readonly tasks: Iterable<Task>;
   readonly nowMs: Ms;
   /** The start of the deployment. */
   readonly sinceMs: Ms;
-  /** An earlier version is being restored: the rollback of the service is intended. */
+  /** An earlier version is being restored: the service's rollback is intentional. */
   readonly isRollback: boolean;
   /** Whether new tasks have to run for a while, as in an update. */
   readonly isMonitored: boolean;
@@ -82,7 +82,7 @@ function jobProgress(service: Service, tasks: readonly Task[]): ServiceProgress 
   return run?.state === JobRunState.COMPLETE ? done : underWay();
 }
 
-/** What its update says; undefined if the tasks decide. */
+/** Progress according to the update status; undefined if it depends on the tasks. */
 function updateProgress(
   service: Service,
   tasks: readonly Task[],
@@ -92,7 +92,7 @@ function updateProgress(
   const { message = '', canary } = service.updateStatus ?? {};
   switch (state) {
     case UpdateState.NONE:
-      // It is about to start.
+      // The update is about to start.
       return tasks.some((task) => isWanted(task) && task.specVersion !== service.specVersion)
         ? underWay()
         : undefined;
@@ -113,16 +113,16 @@ function updateProgress(
 
 function slotProgress(input: ProgressInput, members: readonly Task[]): ServiceProgress {
   const { service, nowMs, node } = input;
-  const isThere = (task: Task): boolean =>
+  const isUp = (task: Task): boolean =>
     isRunning(task) && node(task.nodeId)?.status?.state !== NodeState.DOWN;
-  const running = members.find((task) => isWanted(task) && isThere(task));
+  const running = members.find((task) => isWanted(task) && isUp(task));
   const watchMs = updateConfigOf(service, input.isRollback).monitorMs || monitorMs;
   if (running !== undefined) {
     // A task with a health check runs once a check has passed.
     const isChecked =
       running.status?.containers.some(({ health }) => health !== undefined) === true;
     const isOld = running.specVersion !== service.specVersion || !input.isMonitored || isChecked;
-    // The clock of its node may be late.
+    // Its node's clock may be behind.
     const sinceMs = pastTime(Math.max(ranSinceMs(running), running.meta?.updatedAtMs ?? 0), nowMs);
     const watchedAtMs = isOld ? 0 : sinceMs + watchMs;
     return watchedAtMs <= nowMs ? done : underWay(watchedAtMs);
@@ -139,7 +139,7 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
   const failures = last.restartCount + Number(isEndedByItself(last));
   if (failures >= failuresMax) {
     const failure = newestFailed(members) ?? last;
-    const lateMs = startMs + patienceMs;
+    const lateMs = startMs + failureGraceMs;
     return nowMs >= lateMs
       ? failed(`its tasks have failed ${failures} times; the last: ${textOf(failure)}`, members)
       : underWay(lateMs);
@@ -152,7 +152,7 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
     : underWay(lateMs);
 }
 
-/** The members of each slot that has some, by key. */
+/** The members of each non-empty slot, by key. */
 function filledSlots(tasks: readonly Task[]): ReadonlyMap<string, readonly Task[]> {
   const slots = new Map<string, Task[]>();
   for (const task of tasks) {
@@ -170,7 +170,7 @@ function filledSlots(tasks: readonly Task[]): ReadonlyMap<string, readonly Task[
   return filled;
 }
 
-/** Whether its job has failed, or a slot is empty that gets no other task: it stays so until the service changes. */
+/** Whether its job has failed, or a slot is empty and will not be restarted. This lasts until the service changes. */
 export function hasFailedForGood(service: Service, tasks: Iterable<Task>): boolean {
   if (isJob(service)) return jobProgress(service, []).kind === 'failed';
   const restart = restartConfigOf(service.spec?.task);
@@ -185,13 +185,17 @@ export function hasFailedForGood(service: Service, tasks: Iterable<Task>): boole
   return false;
 }
 
-/** Whether an update of a global service has only the tasks on lost nodes left: it continues there when they are back. */
-function isOnlyAway({ service, node }: ProgressInput, tasks: readonly Task[]): boolean {
+/** Whether a global service's update has only tasks on DOWN nodes left; it updates them when the nodes return. */
+function isOnlyDownNodesLeft({ service, node }: ProgressInput, tasks: readonly Task[]): boolean {
   if (!isGlobal(service)) return false;
-  const isAway = ({ nodeId }: Task): boolean => node(nodeId)?.status?.state === NodeState.DOWN;
+  const isOnDownNode = ({ nodeId }: Task): boolean =>
+    node(nodeId)?.status?.state === NodeState.DOWN;
   const comparer = new TaskComparer(service, node);
   const wanted = tasks.filter(isWanted);
-  return wanted.some(isAway) && !wanted.some((task) => !isAway(task) && comparer.isOutdated(task));
+  return (
+    wanted.some(isOnDownNode) &&
+    !wanted.some((task) => !isOnDownNode(task) && comparer.isOutdated(task))
+  );
 }
 
 export function progressOf(input: ProgressInput): ServiceProgress {
@@ -200,7 +204,10 @@ export function progressOf(input: ProgressInput): ServiceProgress {
   const tasks = [...input.tasks];
   if (isJob(service)) return jobProgress(service, tasks);
   const ofUpdate = updateProgress(service, tasks, isRollback);
-  if (ofUpdate !== undefined && (ofUpdate.kind !== 'under-way' || !isOnlyAway(input, tasks)))
+  if (
+    ofUpdate !== undefined &&
+    (ofUpdate.kind !== 'under-way' || !isOnlyDownNodesLeft(input, tasks))
+  )
     return ofUpdate;
   const filled = filledSlots(tasks);
   const wanted = isGlobal(service)

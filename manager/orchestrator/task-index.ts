@@ -75,9 +75,9 @@ export class TaskIndex {
       const nodeId = task.slot > 0 ? '' : task.nodeId;
       // Created with its task: an array that grows reserves room for 17 elements, and most slots
       // hold one.
-      const made: SlotRecord = { key, number: task.slot, nodeId, tasks: [task] };
-      service.slots.set(key, made);
-      count(service, false, made);
+      const created: SlotRecord = { key, number: task.slot, nodeId, tasks: [task] };
+      service.slots.set(key, created);
+      count(service, false, created);
       return;
     }
     const wasFilled = isFilled(slot);

@@ -41,7 +41,7 @@ export class TaskReaper implements LeaderLoop {
   readonly #dirtyNodes = new Set<string>();
   /** Services marked for removal. */
   readonly #removing = new Set<string>();
-  /** Those that may have no tasks left. */
+  /** Services marked for removal that may have no tasks left. */
   readonly #emptied = new Set<string>();
   readonly #deleted: Counter;
   readonly #orphaned: Counter;
@@ -84,7 +84,7 @@ export class TaskReaper implements LeaderLoop {
     this.#loop.trigger();
   }
 
-  /** Changes that happen meanwhile are marked by their events. */
+  /** Changes that happen in the meantime are marked by their events. */
   async #markAll(signal: AbortSignal): Promise<void> {
     const { store, clock } = this.#options;
     const pacer = new Pacer(clock, { itemsMax: objectsPerSlice, bytesMax: Infinity });
@@ -104,7 +104,7 @@ export class TaskReaper implements LeaderLoop {
   #noteRemoving(serviceId: string): void {
     this.#removing.add(serviceId);
     this.#emptied.add(serviceId);
-    // Tasks on lost nodes that were kept for its slots can go now.
+    // Tasks on lost nodes that were kept for its slots can now be deleted.
     for (const key of this.#index.slots(serviceId).keys()) this.#markSlot(serviceId, key);
   }
 
@@ -156,13 +156,13 @@ export class TaskReaper implements LeaderLoop {
       this.#markSlot(task.serviceId, slotKeyOf(task));
   }
 
-  /** Slots that the service has no longer: tasks kept for their addresses can go. */
+  /** Marks slots that the service no longer has: tasks kept for their addresses can be deleted. */
   #markClosed(service: Service): void {
     for (const { key, number, tasks } of this.#index.slots(service.id).values())
       if (number > replicasOf(service) && tasks.every(isStopped)) this.#markSlot(service.id, key);
   }
 
-  /** A task that has its addresses now: those before it are not needed for theirs. */
+  /** Once a task has its addresses, the slot's earlier tasks no longer need to be kept for theirs. */
   #markAddressed(old: Task, task: Task): void {
     if (stateOf(old) !== TaskState.NEW || stateOf(task) === TaskState.NEW) return;
     const key = slotKeyOf(task);
@@ -253,7 +253,7 @@ export class TaskReaper implements LeaderLoop {
       }
       const atMs = orphanAtMs(task, node, tx.get('service', task.serviceId));
       if (atMs <= nowMs) chores.push({ kind: 'orphan', task });
-      // The tolerations of its service may change meanwhile.
+      // Its service's tolerations may change in the meantime.
       else recheckAtMs = Math.min(recheckAtMs, atMs, nowMs + orphanAfterMs);
     }
     this.#rechecks.set(nodeId, recheckAtMs);
@@ -288,7 +288,7 @@ function isGone(tx: ReadTransaction, serviceId: string): boolean {
   return tx.get('service', serviceId)?.isRemoving !== false;
 }
 
-/** A limit on restart attempts requires the tasks it is counted from. */
+/** With a limit on restart attempts, enough tasks are kept to count the attempts. */
 function historyLimitOf(tx: ReadTransaction, service: Service | undefined): number {
   let limit = historyLimitDefault;
   for (const cluster of tx.list('cluster')) limit = cluster.spec?.taskHistoryLimit ?? limit;

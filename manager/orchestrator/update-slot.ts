@@ -17,7 +17,7 @@ import { isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 /** A new task fails its slot if it is not placed within this time. */
 const placeTimeoutMs: Ms = 2 * 60_000;
 /**
- * Likewise if its addresses, image, networks and volumes are not there in time. Downloads that stall fail
+ * Likewise if its addresses, image, networks and volumes are not ready in time. Downloads that stall fail
  * earlier.
  */
 const prepareTimeoutMs: Ms = 60 * 60_000;
@@ -35,7 +35,7 @@ export interface SlotProgress {
   readonly failure: Task | undefined;
   /** Whether a task of the slot is running. */
   readonly isServing: boolean;
-  /** Tasks to stop because they did not start in time, or before a rollback, while the one before them is running. */
+  /** Tasks to stop while their predecessor is still running: they did not start in time, or were rolled back. */
   readonly giveUp: readonly Task[];
   /** Failures of this update in the slot. */
   readonly attempt: number;
@@ -57,7 +57,7 @@ function countsAsFailure(task: Task, condition: RestartCondition, watchMs: Ms): 
 
 /**
  * When a task that is not running yet has timed out, if it could not start before `fromMs`. `members`: the
- * tasks of its slot. Until those before it have stopped, it may wait for their addresses.
+ * tasks of its slot. Until its predecessors have stopped, it may wait for their addresses.
  */
 export function lateAtMs(
   task: Task,
@@ -78,7 +78,7 @@ export function lateAtMs(
   return Math.max(since, changedAtMs(task)) + timeoutMs + Math.max(0, ...periods);
 }
 
-/** Failures of tasks that are older than the resumption of a paused update no longer count. */
+/** When a paused update was resumed; failures of tasks created before then do not count. */
 function resumedAtMsOf({ updateStatus, specVersion }: Service): Ms {
   return updateStatus?.specVersion === specVersion ? (updateStatus.resumedAtMs ?? 0) : 0;
 }
@@ -98,14 +98,14 @@ export function classify(
   const restart = restartConfigOf(service.spec?.task);
   const watchMs = config.monitorMs || monitorMs;
   const members = membersOf(slot);
-  const made = members.filter((task) => task.specVersion === service.specVersion);
+  const created = members.filter((task) => task.specVersion === service.specVersion);
   const wanted = members.filter(isWanted);
   const fitting = wanted.findLast((task) => !comparer.isOutdated(task));
   const old = wanted.filter((task) => comparer.isOutdated(task));
   const resumedAtMs = resumedAtMsOf(service);
-  const counted = made.filter((task) => createdAtMs(task) >= resumedAtMs);
+  const counted = created.filter((task) => createdAtMs(task) >= resumedAtMs);
   const ended = counted.filter((task) => countsAsFailure(task, restart.condition, watchMs));
-  // Next to a kept old task, a stopped new one was given up.
+  // If an old task is still kept, a stopped new task was abandoned by the update.
   const isGivenUp = (task: Task): boolean => !isWanted(task) && task.preemptedBy === undefined;
   const givenUp = old.length === 0 ? [] : counted.filter(isGivenUp);
   const failures = [...new Set([...ended, ...givenUp])];
@@ -121,16 +121,17 @@ export function classify(
   const failure = failures[failures.length - 1];
   if (fitting === undefined) {
     const last = members[members.length - 1];
-    // The newest task has the present version and ended: the restart policy does not restart it.
+    // The newest task has the current version and has exited: the restart policy does not restart it.
     const isOver = old.length === 0 && last !== undefined && !comparer.isOutdated(last);
-    if (isOver) return { ...base, kind: made.includes(last) ? 'done' : 'untouched', failure };
+    if (isOver) return { ...base, kind: created.includes(last) ? 'done' : 'untouched', failure };
     const isLost = failure !== undefined && restart.condition === RestartCondition.NONE;
     const lastAtMs = failure === undefined ? 0 : pastTime(changedAtMs(failure), nowMs);
     const retryAtMs = isLost ? never : lastAtMs + retryDelayMs(restart, failures.length);
     const recheckAtMs = retryAtMs > nowMs ? retryAtMs : never;
     return { ...base, kind: 'outdated', failure, retryAtMs, recheckAtMs };
   }
-  if (!made.includes(fitting) && old.length === 0) return { ...base, kind: 'untouched', failure };
+  if (!created.includes(fitting) && old.length === 0)
+    return { ...base, kind: 'untouched', failure };
   if (!isRunning(fitting)) {
     // While its node was lost, it could not start.
     const backAtMs = pastTime(node(fitting.nodeId)?.status?.changedAtMs ?? 0, nowMs);

@@ -69,7 +69,7 @@ const statusOf = (world: OrchestrationWorld): UpdateStatus | undefined =>
 const untilState = (world: OrchestrationWorld, state: UpdateState): Promise<void> =>
   world.clock.until(() => statusOf(world)?.state === state, 3_600_000, `update state ${state}`);
 
-/** Running tasks by image, as in "v1 3, v2 1". */
+/** Running tasks by image, e.g. "v1 3, v2 1". */
 function counts(world: OrchestrationWorld): string {
   const images = world.running('web').map(imageOf).toSorted();
   return [...new Set(images)]
@@ -109,7 +109,7 @@ test('a canary update replaces some tasks and waits; restarts and new slots keep
   t.is(counts(world), 'v2 8');
 });
 
-test('a rollback ends a canary update and keeps what was scaled meanwhile', async (t) => {
+test('a rollback ends a canary update and keeps a replica count that was changed in the meantime', async (t) => {
   const world = await started(4, { canary: 1 });
   await change(world, { task: taskOf('v2') });
   await untilState(world, UpdateState.PAUSED);
@@ -124,7 +124,7 @@ test('a rollback ends a canary update and keeps what was scaled meanwhile', asyn
   t.is(counts(world), 'v1 5');
 });
 
-test('a failed canary task rolls back by itself', async (t) => {
+test('a failed canary task triggers an automatic rollback', async (t) => {
   const world = await started(3, { canary: 1, failureAction: FailureAction.ROLLBACK });
   world.agents.fate = (task) =>
     imageOf(task) === 'bad' ? { afterMs: 100, state: TaskState.FAILED } : undefined;
@@ -133,7 +133,7 @@ test('a failed canary task rolls back by itself', async (t) => {
   t.is(counts(world), 'v1 3');
 });
 
-test('a canary task that fails while its promotion is awaited leads to the failure action', async (t) => {
+test('a canary task that fails while the update awaits promotion triggers the failure action', async (t) => {
   const failLate = async (failureAction: FailureAction): Promise<OrchestrationWorld> => {
     const world = await started(4, { canary: 1, failureAction });
     await change(world, { task: taskOf('v2') });
@@ -206,7 +206,7 @@ test('a resumed update tries again after a failure', async (t) => {
   t.is(counts(world), 'v2 3');
 });
 
-test('an update after one that failed rolls back to the version before both', async (t) => {
+test('an update that follows a failed one rolls back to the version before both', async (t) => {
   const world = await started(3, {});
   world.agents.fate = (task) =>
     imageOf(task) === 'v1' ? undefined : { afterMs: 100, state: TaskState.FAILED };

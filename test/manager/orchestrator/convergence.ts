@@ -204,7 +204,7 @@ test('plans converge from any state within a few rounds and stay stable', (t) =>
   );
 });
 
-test('a converged replicated service has one slot per replica, with at most two wanted tasks each', (t) => {
+test('a converged replicated service has one slot per replica, with at most two desired tasks each', (t) => {
   fc.assert(
     fc.property(modelShape, (shape) => {
       const model = modelOf({ ...shape, isGlobal: false, isRemoving: false });
@@ -223,7 +223,7 @@ test('a converged replicated service has one slot per replica, with at most two 
   );
 });
 
-test('a converged global service has a wanted task on every available node, and on drained nodes only within its budget', (t) => {
+test('a converged global service has a desired task on every available node, and on drained nodes only within its budget', (t) => {
   fc.assert(
     fc.property(modelShape, (shape) => {
       const model = modelOf({
@@ -255,7 +255,7 @@ test('a converged global service has a wanted task on every available node, and 
   );
 });
 
-test('a service that is being removed has no wanted tasks', (t) => {
+test('a service that is being removed has no desired tasks', (t) => {
   fc.assert(
     fc.property(modelShape, (shape) => {
       const model = modelOf({ ...shape, isRemoving: true });

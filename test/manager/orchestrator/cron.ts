@@ -79,7 +79,7 @@ test('schedules that cannot be used are explained', (t) => {
     scheduleProblem(JobSchedule.create({ cron, timezone }));
   t.is(problem('0 3 * * *', 'Europe/Paris'), undefined);
   t.is(problem('@daily'), undefined);
-  t.is(problem('0 3 * * *', 'Mars/North'), "there is no time zone 'Mars/North'");
+  t.is(problem('0 3 * * *', 'Mars/North'), "unknown time zone 'Mars/North'");
   t.is(problem('0 0 31 2 *'), 'there is no such date');
   for (const bad of ['60 * * * *', '* * * * * * *', 'daily', '@reboot', '2026-01-01T00:00:00'])
     t.truthy(problem(bad), bad);
@@ -103,7 +103,7 @@ const activeRuns = (world: JobWorld): readonly number[] =>
 const numbers = (world: JobWorld): readonly number[] =>
   world.status('job').runs.map(({ number }) => number);
 
-test('a scheduled job runs once at each time, whatever the leader', async (t) => {
+test('a scheduled job runs once per scheduled time, across leader changes', async (t) => {
   const world = await aWorld({ completedRunsKept: 100 });
   const startMs = world.status('job').nextStartAtMs;
   t.is(world.status('job').lastRun, 0);
@@ -124,7 +124,7 @@ test('a scheduled job runs once at each time, whatever the leader', async (t) =>
   t.is((nextStartAtMs - startMs) / minuteMs, 60);
 });
 
-test('of the starts missed without a leader only the last is made up for', async (t) => {
+test('only the last of the starts missed without a leader is run', async (t) => {
   const world = await aWorld({});
   const firstMs = world.status('job').nextStartAtMs;
   await world.resign();
@@ -199,7 +199,7 @@ test('an update does not run a scheduled job, and a suspended one has no starts'
   t.is(world.status('job').lastRun, 1);
 });
 
-test('a run on request follows the concurrency policy', async (t) => {
+test('a manually requested run follows the concurrency policy', async (t) => {
   const world = await aWorld({ concurrency: FORBID }, 5 * minuteMs);
   const trigger = (): Promise<void> =>
     world.changeService('job', (service) => ({

@@ -6,7 +6,7 @@ import { aServiceOf, OrchestrationWorld, withConstraints } from '#test/_support/
 
 const { FAILED, REJECTED, RUNNING, SHUTDOWN, READY } = TaskState;
 
-/** A service whose tasks run, one on each node; nobody leads. */
+/** A service whose tasks run, one on each node; there is no leader. */
 async function left(nodes: number, task: Partial<TaskSpec> = {}): Promise<OrchestrationWorld> {
   const world = new OrchestrationWorld();
   await world.addNodes(nodes);
@@ -17,7 +17,7 @@ async function left(nodes: number, task: Partial<TaskSpec> = {}): Promise<Orches
   return world;
 }
 
-/** Nodes whose first task is still wanted. */
+/** Nodes whose first task should still be running. */
 function keptOn(world: OrchestrationWorld, first: ReadonlySet<string>): readonly string[] {
   return world
     .running('web')
@@ -53,7 +53,7 @@ for (const [name, state] of [
   ['TestInitializationRejectedTasks', REJECTED],
   ['TestInitializationFailedTasks', FAILED],
 ] as const)
-  test(`${name}: a new leader replaces a task that has ended without one`, async (t) => {
+  test(`${name}: a new leader replaces a task that exited while there was no leader`, async (t) => {
     const world = new OrchestrationWorld();
     await world.addNodes(2);
     // A task can only be rejected before its start.
@@ -73,7 +73,7 @@ for (const [name, state] of [
     t.is(world.tasks('web').length, 3);
   });
 
-test('TestInitializationNodeDown: a new leader replaces the tasks of a node lost without one', async (t) => {
+test('TestInitializationNodeDown: a new leader replaces the tasks of a node lost while there was no leader', async (t) => {
   const world = await left(3);
   const lost = world.running('web').find(({ nodeId }) => nodeId === 'n1');
   await world.loseNode('n1');
@@ -103,7 +103,7 @@ test('TestInitializationTaskOnDrainedNode: a new leader stops the global task of
   );
 });
 
-test('TestInitializationDelayStart: a delay that ended without a leader starts the task at once', async (t) => {
+test('TestInitializationDelayStart: a delay that ended without a leader starts the task immediately', async (t) => {
   const world = await left(1, { restart: RestartPolicy.create({ delayMs: 30_000 }) });
   const [victim] = world.running('web');
   world.lead();
@@ -119,7 +119,7 @@ test('TestInitializationDelayStart: a delay that ended without a leader starts t
   t.is(world.tasks('web').find(({ id }) => id === next?.id)?.status?.state, RUNNING);
 });
 
-test("TestOutdatedTaskPlacementConstraints: the service's present constraints decide, not those of its tasks", async (t) => {
+test("TestOutdatedTaskPlacementConstraints: the service's current constraints apply, not its tasks' copies", async (t) => {
   const world = new OrchestrationWorld();
   await world.addNodes(2, () => ({ spec: NodeSpec.create({ labels: { disk: 'ssd' } }) }));
   world.lead();

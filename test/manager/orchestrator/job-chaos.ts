@@ -60,7 +60,7 @@ async function disturb(world: JobWorld, random: Random): Promise<void> {
   }
 }
 
-/** Throws when an invariant does not hold, or the jobs have not done their work in the end. */
+/** Throws when an invariant does not hold, or the jobs have not completed by the end. */
 async function storm(seed: number): Promise<number> {
   const world = new JobWorld({ seed, commitDelayMs: [0, 1, 5, 100, 300][seed % 5] ?? 0 });
   const random = seededRandom(seed).fork('storm');
@@ -110,7 +110,7 @@ async function storm(seed: number): Promise<number> {
 }
 
 for (let first = 1; first <= 300; first += 60)
-  test(`jobs do their work once, seeds ${first} to ${first + 59}`, async (t) => {
+  test(`jobs complete each slot once, seeds ${first} to ${first + 59}`, async (t) => {
     let runs = 0;
     for (let seed = first; seed < first + 60; seed++)
       runs += await storm(seed).catch((error: unknown) => {

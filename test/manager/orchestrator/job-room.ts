@@ -1,4 +1,4 @@
-/** `--max-concurrent`: no task of a job starts while this many of its tasks run, or still stop. */
+/** `--max-concurrent`: no task of a job starts while this many of its tasks are running or still stopping. */
 import test from 'ava';
 import { Availability, NodeSpec, NodeState, TaskState } from '#proto';
 import { withRequestedRun } from '#manager/orchestrator/job-runs';
@@ -8,7 +8,7 @@ import type { JobShape } from '#test/_support/job-world';
 const schedule = { cron: '@yearly' };
 
 class RoomWorld extends JobWorld {
-  /** The most containers at once since the last look. */
+  /** Peak number of concurrent containers since the last check. */
   most = 0;
 
   static async of(shape: JobShape): Promise<RoomWorld> {

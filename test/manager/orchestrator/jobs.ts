@@ -71,7 +71,7 @@ test('a new leader continues a run and does not repeat what is complete', async 
   t.is(made.size, 10);
 });
 
-test('TestUpdateReplicatedJob: an update runs the job again, and removes the tasks of the run before', async (t) => {
+test('TestUpdateReplicatedJob: an update runs the job again, and removes the tasks of the previous run', async (t) => {
   const world = await aWorld();
   world.completeAfter(1_000);
   await world.createJob('job', { completions: 2 });
@@ -88,7 +88,7 @@ test('TestUpdateReplicatedJob: an update runs the job again, and removes the tas
   t.is(world.completed('job', 3).length, 3);
 });
 
-test('failed tasks are retried, and more than the back-off limit fail the run', async (t) => {
+test('failed tasks are retried, and exceeding the back-off limit fails the run', async (t) => {
   const world = await aWorld();
   let left = 2;
   world.agents.fate = () => ({
@@ -111,7 +111,7 @@ test('failed tasks are retried, and more than the back-off limit fail the run', 
   await world.clock.until(() => world.active('bad').length === 0, 1_000, 'the other tasks stop');
 });
 
-test('failed tasks of the run before stay for a while, so that their logs can be read', async (t) => {
+test('failed tasks of the previous run are kept for a while, so that their logs can be read', async (t) => {
   const world = await aWorld();
   world.agents.fate = () => ({ afterMs: 10, state: TaskState.FAILED });
   await world.createJob('job', { completions: 2, job: { backoffLimit: 0 } });
@@ -138,7 +138,7 @@ test('without restarts the first failure ends the run', async (t) => {
   t.is(world.tasks('job').length, 1);
 });
 
-test('a run that is not complete at its deadline fails, also under a new leader', async (t) => {
+test('a run that is not complete by its deadline fails, even under a new leader', async (t) => {
   const world = await aWorld();
   const startMs = world.clock.now();
   await world.createJob('job', { completions: 2, job: { deadlineMs: 60_000 } });
@@ -194,7 +194,7 @@ test('a completion that is reported late counts, and its replacement stops', asy
   t.deepEqual(world.completed('job', 1), ['1']);
 });
 
-test('a task that completes before its successor is written has none', async (t) => {
+test('a task that completes before its successor is written gets no successor', async (t) => {
   const world = await aWorld();
   await world.createJob('job', { completions: 2 });
   const areRunning = (): boolean =>
@@ -256,7 +256,7 @@ test('the replacement of a task that completes on a drained node stops when a gl
   t.deepEqual(world.completed('job', 1), ['n1']);
 });
 
-test('a global job does not end while it is unknown whether a node takes part', async (t) => {
+test('a global job does not end while it is unknown whether a node is eligible', async (t) => {
   const world = await aWorld(3);
   world.completeAfter(500);
   await world.setNodeState('n2', NodeState.UNKNOWN);

@@ -76,7 +76,7 @@ test('without tolerationSeconds a task stays until its node is removed, even for
   await world.clock.until(() => elsewhere(world) === 3, 2_000, 'it runs elsewhere');
 });
 
-test('removing a toleration reschedules the tasks on lost nodes at once', async (t) => {
+test('removing a toleration reschedules the tasks on lost nodes immediately', async (t) => {
   const world = await started({ replicas: 3, task: tolerating(`${key}:NoExecute`) });
   await world.loseNode('n1');
   await world.clock.advance(hourMs);

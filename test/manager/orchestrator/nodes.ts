@@ -67,7 +67,7 @@ test('tasks of a removed node are replaced and orphaned', async (t) => {
   );
 });
 
-test('a drained node is emptied at once, each new task starting after the old one has stopped', async (t) => {
+test('a drained node is emptied immediately, each new task starting after the old one has stopped', async (t) => {
   const world = await started(3, 3);
   world.agents.stopMs = 3_000;
   const drainedAt = world.clock.now();
@@ -266,7 +266,7 @@ test('tasks on a lost node are orphaned after a day', async (t) => {
   t.is(on(world.tasks('web'), 'n1')[0]?.status?.state, TaskState.ORPHANED);
 });
 
-test('a service is removed at once even if a node with one of its tasks is DOWN', async (t) => {
+test('a service is removed immediately even if a node with one of its tasks is DOWN', async (t) => {
   const world = await started(3, 3);
   await world.loseNode('n1');
   await world.clock.advance(2_000);
@@ -296,7 +296,7 @@ test('no task of a global service is written for a node that was lost or drained
   );
 });
 
-test('an update of a global service continues on the other nodes when one is lost in the middle', async (t) => {
+test('an update of a global service continues on the other nodes when one is lost mid-update', async (t) => {
   const world = new OrchestrationWorld();
   await world.addNodes(4);
   world.lead();

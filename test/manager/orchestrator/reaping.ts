@@ -47,7 +47,7 @@ test('the newest task of a slot is kept whatever the limit, as it shows why the 
   t.deepEqual(reap([ended(1), ended(2)], 2), []);
 });
 
-test('if the slot keeps its addresses, the last task that had some stays until the next one has them', (t) => {
+test('if the slot keeps its addresses, the last task that had them is kept until the next one has them', (t) => {
   const networks = [NetworkAddress.create({ networkId: 'n', address: '10.0.0.2' })];
   const holder = { ...ended(2), networks };
   const reaped = (...tasks: readonly Task[]): readonly string[] =>

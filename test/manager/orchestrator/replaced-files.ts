@@ -58,7 +58,7 @@ test('a replaced secret stays while a paused update would restart a task of any 
     await world.write((tx) =>
       tx.update('secret', { ...(tx.get('secret', id) as Secret), isReplaced: true }),
     );
-  // Rotated twice, with an update that was paused before it came to this task.
+  // Rotated twice, with an update that was paused before it reached this task.
   const setState = (state: UpdateState): Promise<void> =>
     world.changeService('web', (service) => ({
       ...using(service, 's3'),

@@ -140,7 +140,7 @@ test('restart delays grow up to the maximum, and a delay of 0 stays 0', (t) => {
   );
 });
 
-test('TestOrchestratorRestartDelay: the replacement is created at once and started after the delay', async (t) => {
+test('TestOrchestratorRestartDelay: the replacement is created immediately and started after the delay', async (t) => {
   const world = new OrchestrationWorld();
   await world.addNodes(1);
   world.lead();

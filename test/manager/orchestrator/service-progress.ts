@@ -184,7 +184,7 @@ for (const [what, found, expected] of [
 ] as const)
   test(`a service: ${what}`, (t) => t.is(found(), expected));
 
-test('a task that is not restarted has failed at once, unless it has completed', (t) => {
+test('a task that is not restarted counts as failed immediately, unless it has completed', (t) => {
   const restart = RestartPolicy.create({ condition: RestartCondition.NONE });
   const once = aServiceOf('once', { task: { restart } });
   t.is(

@@ -27,7 +27,7 @@ const scale = (world: OrchestrationWorld, replicas: number) =>
 const ordered = (replicas: number) =>
   aServiceOf('db', { replicas, spec: { startOrder: StartOrder.ORDERED } });
 
-test('each slot gets its task when the one before is ready', async (t) => {
+test('each slot gets its task when the previous slot is ready', async (t) => {
   const world = await worldOf();
   world.agents.startMs = 5_000;
   const seen: number[] = [];
@@ -43,7 +43,7 @@ test('each slot gets its task when the one before is ready', async (t) => {
   t.deepEqual(seen, [1, 2, 3, 4]);
 });
 
-test('a slot that is not ready any longer keeps the next one back, until it is', async (t) => {
+test('a slot that is no longer ready blocks the next one until it is ready again', async (t) => {
   const world = await worldOf();
   await world.createService(ordered(1));
   await world.untilRunning('db', 1);
@@ -63,7 +63,7 @@ test('a slot that is not ready any longer keeps the next one back, until it is',
   await world.untilRunning('db', 3, 5_000);
 });
 
-test('scaling down removes the highest slot first, one after the other', async (t) => {
+test('scaling down removes the highest slot first, one at a time', async (t) => {
   const world = await worldOf();
   await world.createService(ordered(4));
   await world.untilRunning('db', 4);
@@ -89,7 +89,7 @@ test('scaling down removes the highest slot first, one after the other', async (
 const single = (replicas = 1) => aServiceOf('db', { replicas, task: { isAtMostOne: true } });
 const leaseMs = replaceAfterMs(single().spec?.task);
 
-test('the task of a lost node is replaced when it has ended there for certain', async (t) => {
+test('the task of a lost node is replaced once it has certainly stopped', async (t) => {
   const world = await worldOf();
   await world.createService(single());
   await world.untilRunning('db', 1);
@@ -105,7 +105,7 @@ test('the task of a lost node is replaced when it has ended there for certain', 
   await world.clock.until(isReplaced, 5_000, 'the next task');
 });
 
-test('a new leader waits for the whole time again', async (t) => {
+test('a new leader restarts the full waiting period', async (t) => {
   const world = await worldOf();
   await world.createService(single());
   await world.untilRunning('db', 1);
@@ -120,7 +120,7 @@ test('a new leader waits for the whole time again', async (t) => {
   await world.clock.until(isReplaced, 5_000, 'the next task');
 });
 
-test('the removal of the node confirms that the task is gone', async (t) => {
+test('removing the node confirms that the task has stopped', async (t) => {
   const world = await worldOf();
   await world.createService(single());
   await world.untilRunning('db', 1);
@@ -132,7 +132,7 @@ test('the removal of the node confirms that the task is gone', async (t) => {
   t.pass();
 });
 
-test('a task that does not stop is waited for, also by an update and by a slot that is wanted again', async (t) => {
+test('a replacement waits for a task that does not stop, also during an update or after scaling back up', async (t) => {
   const world = await worldOf();
   await world.createService(single(2));
   await world.untilRunning('db', 2);
@@ -159,7 +159,7 @@ test('a task that does not stop is waited for, also by an update and by a slot t
   t.true(isAlone());
 });
 
-test('a service is removed although a task of a slot that it gave up is on a lost node', async (t) => {
+test('a service is removed although a task of a scaled-down slot is on a lost node', async (t) => {
   const world = await worldOf();
   await world.createService(single(3));
   await world.untilRunning('db', 3);
@@ -172,7 +172,7 @@ test('a service is removed although a task of a slot that it gave up is on a los
   await world.clock.until(() => world.service('db') === undefined, 60_000, 'it is deleted');
 });
 
-test('scaling down in order continues when the task on a lost node has ended there for certain', async (t) => {
+test('an ordered scale-down continues once the task on a lost node has certainly stopped', async (t) => {
   const world = await worldOf(4);
   const spec = { startOrder: StartOrder.ORDERED };
   await world.createService(aServiceOf('db', { replicas: 4, spec, task: { isAtMostOne: true } }));

@@ -83,7 +83,7 @@ test('a failing task is restarted after one, two, then four seconds', async (t) 
     .toSorted((a, b) => a - b);
   const gaps = starts.slice(1).map((at, index) => at - (starts[index] ?? 0));
   t.is(gaps.length, 4);
-  // Replacements are created at once and run after the delay, so each one waited for its predecessor.
+  // Replacements are created immediately and run after the delay, so each one waited for its predecessor.
   const expected = [0, 1_000, 2_000, 4_000];
   for (const [index, gap] of gaps.entries()) {
     const delay = expected[index] ?? 0;

@@ -34,7 +34,7 @@ function taint(world: OrchestrationWorld, nodeId: string, ...texts: readonly str
 const on = (world: OrchestrationWorld, nodeId: string): readonly Task[] =>
   world.running('web').filter((task) => task.nodeId === nodeId);
 
-test('a NoExecute taint evicts intolerant tasks at once, a NoSchedule taint none', async (t) => {
+test('a NoExecute taint evicts intolerant tasks immediately, a NoSchedule taint none', async (t) => {
   const world = await started();
   await taint(world, 'n1', 'k=v:NoSchedule');
   await world.clock.advance(10_000);
@@ -48,7 +48,7 @@ test('a NoExecute taint evicts intolerant tasks at once, a NoSchedule taint none
   t.deepEqual(messages, [TaskState.SHUTDOWN, TaskState.SHUTDOWN]);
 });
 
-test('a task is evicted after its tolerationSeconds, unless the taint is removed before', async (t) => {
+test('a task is evicted after its tolerationSeconds, unless the taint is removed first', async (t) => {
   const world = await started('k=v:NoExecute:60');
   await taint(world, 'n1', 'k=v:NoExecute');
   await world.clock.advance(59_000);
