@@ -11,7 +11,7 @@ import { slotKeyOf } from '../tasks/slot.ts';
 import { TaskComparer } from '../tasks/task-comparer.ts';
 import { changedAtMs, isRunning, isStopped, isWanted } from '../tasks/task-state.ts';
 
-/** After a failed move, the service is left alone for this time. */
+/** After a failed move, the service's tasks are not moved for this long. */
 const failedCooldownMs: Ms = 10 * 60_000;
 
 export interface PlanOptions extends Pick<RebalanceOptions, 'movesMax' | 'offset'> {

@@ -1,7 +1,7 @@
 /**
  * The control loop that moves tasks, either on request (recorded in cluster.rebalance, so that a
  * new leader continues) or automatically once a new node has been ready for a minute.
- * Level-triggered: each round plans from the present state, starts the moves that disruption
+ * Level-triggered: each round plans from the current state, starts the moves that disruption
  * budgets allow, and ends when none is left.
  */
 import type { Counter, Ms } from '#lib';
@@ -219,7 +219,7 @@ export class Rebalancer implements LeaderLoop {
     await this.#options.store.update((tx) => {
       for (const cluster of tx.list('cluster')) {
         const status = cluster.rebalance;
-        // Requested again meanwhile: that request is not finished.
+        // Requested again in the meantime: that request is not finished.
         if (
           status === undefined ||
           status.requestedAtMs !== this.#cluster?.rebalance?.requestedAtMs
