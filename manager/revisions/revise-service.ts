@@ -7,16 +7,16 @@ import { isKnownToAll } from '../store/version-gate.ts';
 import { isSameRevision } from './same-revision.ts';
 import type { Revised } from './same-revision.ts';
 
-/** Earlier revisions per service. */
+/** Maximum earlier revisions per service. */
 export const revisionsMax = 10;
-/** Their specs together, encoded; the newest one is kept in any case. */
+/** Maximum total size of their encoded specs; the newest one is always kept. */
 export const revisionBytesMax = 524_288;
 
 /** In ascending order of number, since ids are ordered. */
 const idOf = (serviceId: string, number: number): string =>
   `${serviceId}.${String(number).padStart(10, '0')}`;
 
-/** Of the present spec. Services that were never updated, or only by older managers, have revision 1. */
+/** The current spec's revision. Services that were never updated, or only by older managers, have revision 1. */
 export function revisionOf({ revision, meta }: Service): RevisionInfo {
   return revision ?? RevisionInfo.create({ number: 1, createdAtMs: meta?.createdAtMs ?? 0 });
 }
@@ -30,7 +30,7 @@ export function revisedOf({ spec, imageDigests }: Revision): Revised {
   return { spec: ServiceSpec.decode(spec), imageDigests };
 }
 
-/** Writes `next`, and if its spec is a new revision, keeps the one of `present`. */
+/** Writes `next`; if its spec is a new revision, also stores `present`'s spec in the history. */
 export function reviseService(
   tx: WriteTransaction,
   present: Service,

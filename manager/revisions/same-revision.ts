@@ -1,4 +1,4 @@
-/** What makes a new revision of a service: everything but changes that a user would not roll back. */
+/** Which changes create a new service revision: all except those that a user would not roll back. */
 import { ReplicatedMode, ServiceSpec } from '#proto';
 import type { ContainerSpec, FileReference, Service } from '#proto';
 import { areSameDigests } from '../images/index.ts';
