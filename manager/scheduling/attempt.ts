@@ -186,7 +186,7 @@ function* planPreemptions(
 
 /**
  * The best remaining candidate for an identical task, while there are enough to choose from: saves
- * another search. None if its victims have been chosen meanwhile.
+ * another search. None if its victims have been chosen in the meantime.
  */
 function takeCandidate(
   { chosenVictims }: AttemptContext,

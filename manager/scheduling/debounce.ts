@@ -9,7 +9,7 @@ export interface DebounceLimits {
 
 /**
  * Debounces calls so that bursts are handled together. The first call after `quietMs` of silence
- * fires at once.
+ * fires immediately.
  */
 export class Debounce {
   readonly #clock: Clock;

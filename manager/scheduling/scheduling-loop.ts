@@ -1,10 +1,10 @@
 /**
  * Connects the scheduler to the store: schedules pending tasks by priority, writes the results, and
  * records why the rest stays pending. Owns a task's node and nomination and its transitions PENDING
- * to ASSIGNED, and PENDING to SHUTDOWN for tasks that are no longer wanted; also stops preempted
+ * to ASSIGNED, and PENDING to SHUTDOWN for tasks that are no longer needed; also stops preempted
  * tasks.
  *
- * A pass runs in slices so that the event loop stays responsive. Commits that arrive meanwhile are
+ * A pass runs in slices so that the event loop stays responsive. Commits that arrive during a pass are
  * queued until the next pass: every decision is based on one state of the cluster.
  */
 import { Pacer } from '#lib';
@@ -100,7 +100,7 @@ export class SchedulingLoop implements LeaderLoop {
     }
     const { arrivalCount } = this.#state;
     for (const event of commit.events) this.#state.apply(event);
-    // Only further tasks justify a longer wait: other events may never stop.
+    // Only new tasks extend the wait: other events may keep arriving forever.
     if (this.#state.arrivalCount > arrivalCount)
       this.#debounce.touch(this.#state.queue.sizes.active >= enoughTasks);
     else if (this.#state.isDue) this.#debounce.nudge();
@@ -154,7 +154,7 @@ export class SchedulingLoop implements LeaderLoop {
       }
       this.#first = undefined;
     }
-    // Commits that arrive meanwhile are left for the next pass.
+    // Commits that arrive in the meantime are left for the next pass.
     for (const { events } of this.#inbox.splice(0)) await this.#applyAll(events, signal);
   }
 
@@ -229,7 +229,7 @@ export class SchedulingLoop implements LeaderLoop {
     return triedCount;
   }
 
-  /** Tasks that were not tried get the explanation of those that were. */
+  /** Tasks that were not tried get the same explanation as those that were. */
   #noteAlike(others: readonly Task[], { refused }: Attempt): void {
     const { nominations } = this.#state;
     const explanation = refused.findLast(

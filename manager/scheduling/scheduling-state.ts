@@ -24,7 +24,7 @@ export class SchedulingState {
   readonly view: ClusterView;
   readonly queue = new TaskQueue();
   readonly nominations: Nominations;
-  /** Tasks that were never assigned and are no longer wanted. */
+  /** Tasks that were never assigned and are no longer needed. */
   readonly unwanted = new Map<string, Task>();
   /** Number of tasks queued so far, for a node or for shutdown. */
   arrivalCount = 0;
@@ -84,7 +84,7 @@ export class SchedulingState {
     }
   }
 
-  /** Whether the state of every node is known: no task is preempted before. */
+  /** Whether the state of every node is known; until then, no task is preempted. */
   get areAllNodesKnown(): boolean {
     return this.#unknownNodes.size === 0;
   }

@@ -24,7 +24,7 @@ export type SchedulingWrite =
       readonly explanation: string;
       readonly isUnnominated: boolean;
     }
-  /** The task was never assigned and is no longer wanted. */
+  /** The task was never assigned and is no longer needed. */
   | { readonly kind: 'end'; readonly taskId: string };
 
 /** The state the decisions were based on. */
@@ -97,7 +97,7 @@ function assign(tx: WriteTransaction, placement: Placement, context: WriteContex
   tx.update('task', { ...task, nodeId, nominatedNodeId: '', assignedAtMs, volumes, status });
 }
 
-/** As in "web.3", or "web.<node id>" for a task of a global service. */
+/** E.g. "web.3", or "web.<node id>" for a task of a global service. */
 function nameOf(task: Task): string {
   return `${task.serviceName}.${task.slot > 0 ? task.slot : task.nodeId}`;
 }

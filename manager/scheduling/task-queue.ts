@@ -48,7 +48,7 @@ export interface TryResult {
   readonly placed: Iterable<string>;
   /** Filters that refused the others; undefined: none was refused. */
   readonly refusedBy: ReadonlySet<FilterName> | undefined;
-  /** The attempt was incomplete and continues at once. */
+  /** The attempt was incomplete and continues immediately. */
   readonly isUnfinished: boolean;
 }
 
@@ -155,7 +155,7 @@ export class TaskQueue {
   }
 
   /**
-   * Activates the groups that one of the events could help, after their backoff; at once if a node
+   * Activates the groups that one of the events could help, after their backoff; immediately if a node
    * is known to accept them, since backoff only avoids attempts that fail.
    */
   wake(
@@ -165,11 +165,11 @@ export class TaskQueue {
   ): void {
     if (wakes.length === 0 || !this.hasWaiting) return;
     let checks = 0;
-    const look = (group: TaskGroup, nodeId: string): RequeueHint =>
+    const check = (group: TaskGroup, nodeId: string): RequeueHint =>
       checks++ < checksPerWakeMax ? requeueHint(group, nodeId) : 'after-backoff';
     for (const group of this.#groups.values()) {
       if (group.state !== 'waiting' && group.state !== 'backoff') continue;
-      const hint = bestHint(group, wakes, look);
+      const hint = bestHint(group, wakes, check);
       if (hint === 'skip') continue;
       const freeAtMs = group.triedAtMs + backoffOf(group);
       if (hint === 'immediately' || freeAtMs <= nowMs) this.#move(group, 'active');

@@ -11,7 +11,7 @@ import { isOnNode, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 
 /**
  * `node-available`: a node became READY or active. `node-labels`: any property that rules refer to.
- * `task-left`: a task stopped, or a reservation ended. `task-stopping`: a task is no longer wanted
+ * `task-left`: a task stopped, or a reservation ended. `task-stopping`: a task is being stopped
  * but still runs.
  */
 export type WakeEvent =
@@ -30,7 +30,7 @@ export type WakeEvent =
 /** Rules about tasks on other nodes: a change on one node can affect any other. */
 export const topologyFilters: readonly FilterName[] = ['topology-spread', 'service-affinity'];
 
-/** A new node may help any task. The node of a moved volume may refuse its tasks for another reason than those before. */
+/** These ignore the filters: a new node may help any task, and a moved volume's node may fail different filters. */
 type AnyFilter = 'node-added' | 'volume-moved';
 
 const helpedFilters: Readonly<Record<Exclude<WakeEvent, AnyFilter>, readonly FilterName[]>> = {

@@ -10,7 +10,7 @@ function made(): { clock: VirtualClock; debounce: Debounce; fired: number[] } {
   return { clock, debounce, fired };
 }
 
-test('the first event after a quiet period is handled at once', async (t) => {
+test('the first event after a quiet period is handled immediately', async (t) => {
   const { clock, debounce, fired } = made();
   debounce.touch();
   t.deepEqual(fired, [0]);
@@ -41,7 +41,7 @@ test('a continuous stream of events is handled every second', async (t) => {
   t.deepEqual(fired, [0, 1_010, 2_010]);
 });
 
-test('a full batch is handled at once, and handled() clears the pending events', async (t) => {
+test('a full batch is handled immediately, and handled() clears the pending events', async (t) => {
   const { clock, debounce, fired } = made();
   debounce.touch();
   await clock.advance(10);

@@ -146,7 +146,7 @@ test('less important tasks cannot use resources freed by preemption', async (t) 
   world.agents.stopMs = 5_000;
   await world.createService(aServiceOf('high', { task: asks(4, 100) }));
   await world.clock.until(() => preempted(world, 'low').length === 2, 1_000);
-  // One victim stops at once, which would free resources for a small task.
+  // One victim stops immediately, which would free resources for a small task.
   const [first] = preempted(world, 'low');
   await world.endTask(first?.id ?? '', TaskState.SHUTDOWN);
   await world.createService(aServiceOf('sneaky', { task: asks(1, 0) }));

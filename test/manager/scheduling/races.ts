@@ -144,7 +144,7 @@ test('many tasks are created in several passes', async (t) => {
   t.is(new Set(world.tasks('big').map(({ slot }) => slot)).size, replicas);
 });
 
-test('a pending task that is no longer wanted ends, also if the store refuses the first write', async (t) => {
+test('a pending task that is no longer needed is shut down, even if the store rejects the first write', async (t) => {
   let refusals = 0;
   const fate = (): ProposalFate => (refusals-- > 0 ? 'reject' : 'commit');
   const world = new OrchestrationWorld({ fate });

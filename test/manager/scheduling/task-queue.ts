@@ -136,7 +136,7 @@ test('a task that waited for five minutes is retried without an event', (t) => {
   t.deepEqual(tryAll(queue, flushAfterMs), ['s']);
 });
 
-test('a new task makes its group active at once, an updated one does not', (t) => {
+test('a new task activates its group immediately, an updated one does not', (t) => {
   const queue = waiting(0, 'resources');
   queue.put(taskOf('t', { service: 's', changedAtMs: 5 }));
   t.deepEqual(tryAll(queue, 1), []);
