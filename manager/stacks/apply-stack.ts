@@ -1,4 +1,4 @@
-/** Makes the objects of a stack what its spec says, in one transaction. What has not changed is not written. */
+/** Reconciles a stack's objects with its spec, in one transaction. Unchanged objects are not written. */
 import { ClusterError, newId } from '#lib';
 import type { Ms, Random } from '#lib';
 import { CanaryState, Service, ServiceSpec, StackChange, StackChangeKind } from '#proto';
@@ -43,7 +43,7 @@ import { within } from './checked-stack.ts';
 const { CREATED, UPDATED, UNCHANGED, REMOVED } = StackChangeKind;
 
 export interface StackContent {
-  /** As from `checkedStack`. */
+  /** As returned by `checkedStack`. */
   readonly spec: StackSpec;
   readonly digestsOf: (spec: ServiceSpec, present: Service | undefined) => readonly ImageDigest[];
   /** Services to remove, by name. */
@@ -127,7 +127,7 @@ class StackWriter {
     if (!isSame({ ...present.spec, labels: {} }, { ...spec, labels: {} }))
       throw new ClusterError(
         'FAILED_PRECONDITION',
-        'the settings of a network cannot be changed: give it another name, and the services move to it',
+        'network settings cannot be changed: rename the network, and the services move to the new one',
         { details: { network: present.id } },
       );
     if (isSame(present.spec?.labels, spec.labels)) return UNCHANGED;
@@ -142,7 +142,7 @@ class StackWriter {
       return CREATED;
     }
     this.#requireOwn('volume', spec.name, present.spec?.labels);
-    // A schedule that was set by hand stays.
+    // A schedule that was set manually is kept.
     const backup = spec.backup ?? present.spec?.backup;
     const next = volumeAfter(this.#tx, present, { ...spec, backup });
     if (isSame(next.spec, present.spec)) return UNCHANGED;
@@ -239,8 +239,8 @@ class StackWriter {
     const resolved = resolveReferences(this.#tx, spec);
     const digests = this.#content.digestsOf(spec, undefined);
     const { id, meta } = placeholder;
-    const made = newService(id, resolved, digests, this.#surroundings.nowMs);
-    this.#tx.update('service', { ...made, meta });
+    const created = newService(id, resolved, digests, this.#surroundings.nowMs);
+    this.#tx.update('service', { ...created, meta });
     return CREATED;
   }
 
@@ -264,7 +264,7 @@ class StackWriter {
     }
     const { rollback } = this.#content;
     const wanted = withForcedUpdates(
-      specAfter(tx, present, rollback === undefined ? given : withPresentLogin(given, old)),
+      specAfter(tx, present, rollback === undefined ? given : withCurrentLogin(given, old)),
       old,
     );
     const found = this.#content.digestsOf(given, present);
@@ -291,12 +291,12 @@ class StackWriter {
     const waiting = isReplacing || isJob ? waitingForAll(spec) : present.dependencyStatus;
     // A job may need what the rollback restores.
     const dependencyStatus = rollback === undefined || isJob ? waiting : undefined;
-    const revised = { ...withoutLeftPorts(next), isRemoving: false, dependencyStatus };
+    const revised = { ...withoutUnusedPorts(next), isRemoving: false, dependencyStatus };
     reviseService(tx, present, revised, nowMs);
     return UPDATED;
   }
 
-  /** An update or rollback that was paused, as after a failure, is tried again. */
+  /** An update or rollback that was paused, e.g. after a failure, is resumed. */
   #resumed(present: Service): Service {
     const isWaiting = present.updateStatus?.canary === CanaryState.WAITING;
     if (!isUpdatePaused(present) || isWaiting) return present;
@@ -317,8 +317,8 @@ class StackWriter {
   }
 }
 
-/** Present credentials are preferred to those of an earlier revision, which may be revoked. */
-function withPresentLogin(earlier: ServiceSpec, present: ServiceSpec): ServiceSpec {
+/** Current credentials take precedence over an earlier revision's, which may have been revoked. */
+function withCurrentLogin(earlier: ServiceSpec, present: ServiceSpec): ServiceSpec {
   const bare = redactServiceSpec(earlier) ?? earlier;
   return keepCredentials(keepCredentials(bare, present), earlier);
 }
@@ -331,8 +331,8 @@ function withForcedUpdates(spec: ServiceSpec, old: ServiceSpec): ServiceSpec {
     : { ...spec, task: { ...spec.task, forceUpdate } };
 }
 
-/** Without assigned ports that the spec no longer asks for, so that another service can have them at once. */
-function withoutLeftPorts(service: Service): Service {
+/** Without assigned ports that the spec no longer asks for, so that another service can use them immediately. */
+function withoutUnusedPorts(service: Service): Service {
   const { endpoint, spec } = service;
   if (endpoint === undefined) return service;
   const wanted = spec?.endpoint?.ports ?? [];
@@ -348,7 +348,7 @@ function withoutLeftPorts(service: Service): Service {
     : { ...service, endpoint: { ...endpoint, ports } };
 }
 
-/** Its tasks are stopped, and its ports are free at once. */
+/** Its tasks are stopped, and its ports are freed immediately. */
 export function startRemoval(tx: WriteTransaction, service: Service): void {
   const { spec, endpoint } = service;
   tx.update('service', {
@@ -359,7 +359,7 @@ export function startRemoval(tx: WriteTransaction, service: Service): void {
   });
 }
 
-/** For plans: what the leader does at the end of a deployment with these changes. */
+/** For plans: removes the services that the leader would remove at the end of a deployment with these changes. */
 export function removeListed(tx: WriteTransaction, changes: readonly StackChange[]): void {
   for (const { kind, type, name } of changes) {
     const service = type === 'service' && kind === REMOVED ? tx.serviceByName(name) : undefined;

@@ -13,7 +13,7 @@ import { checkedVolumeSpec } from '../control/validate-volume.ts';
 import { checkedFile } from '../control/write-file.ts';
 import { checkedServiceSpec } from '../control/write-service.ts';
 
-/** With its values, encoded. */
+/** Maximum encoded size of the chart, including its values. */
 const chartBytesMax = 262_144;
 
 interface Labelled {
@@ -21,7 +21,7 @@ interface Labelled {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Runs `work`, whose errors name the object. */
+/** Runs `work`, and prefixes its errors with the object's name. */
 export function within<T>(what: string, work: () => T): T {
   try {
     return work();
@@ -32,7 +32,7 @@ export function within<T>(what: string, work: () => T): T {
   }
 }
 
-/** The parts with the label that makes them the stack's own, each checked by `check`. */
+/** Adds the stack's label to each part, and validates it with `check`. */
 function checkedParts<T extends Labelled, R>(
   stack: string,
   type: string,
@@ -63,17 +63,17 @@ export function checkedStack(given: StackSpec | undefined): StackSpec {
   const { name, labels, services, networks, volumes, secrets, configs, chart, tests } = spec;
   validateName('spec.name', 'stack name', name);
   validateLabels('spec.labels', '--label', labels);
-  requireCount('spec.services', 'services of one stack', services, limits.stackServicesMax);
-  requireCount('spec.tests', 'tests of one stack', tests, limits.stackServicesMax);
+  requireCount('spec.services', 'services per stack', services, limits.stackServicesMax);
+  requireCount('spec.tests', 'tests per stack', tests, limits.stackServicesMax);
   for (const [type, list] of Object.entries({ networks, volumes, secrets, configs }))
-    requireCount(`spec.${type}`, `${type} of one stack`, list, limits.stackObjectsMax);
+    requireCount(`spec.${type}`, `${type} per stack`, list, limits.stackObjectsMax);
   if (chart !== undefined && ChartRelease.encode(chart).length > chartBytesMax)
-    throw invalid('spec.chart', `the values of the chart exceed ${chartBytesMax} bytes`);
+    throw invalid('spec.chart', `the chart's values exceed ${chartBytesMax} bytes`);
   const files = [...secrets, ...configs].reduce((sum, { data }) => sum + data.length, 0);
   if (files > limits.stackFileBytesMax)
     throw invalid(
       'spec.configs',
-      `the secrets and configs of the stack have ${files} bytes, more than ${limits.stackFileBytesMax}:` +
+      `the stack's secrets and configs total ${files} bytes, more than ${limits.stackFileBytesMax}:` +
         " create the largest with 'tsctl config create', and declare them as external",
     );
   // Secrets and configs have the same fields.

@@ -1,4 +1,4 @@
-/** Removes what a stack no longer wants: services first, then what they used. */
+/** Removes objects that a stack no longer needs: services first, then the objects they used. */
 import type { Ms } from '#lib';
 import { ServiceSpec, StackDeployment, StackSpec, StackState, StackStatus } from '#proto';
 import type { Config, Network, Secret, Service, Stack, StackRevision, Volume } from '#proto';
@@ -9,9 +9,9 @@ import { servicesMounting } from '../control/volume-users.ts';
 import { servicesOfStack, startRemoval } from './apply-stack.ts';
 import { leftServices, stackRevisions } from './stack-revisions.ts';
 
-/** Objects that are changed in one transaction, */
+/** Maximum objects changed in one transaction, */
 const changesPerStep = 500;
-/** and bytes of service specs, encoded. The last one may exceed it. */
+/** and maximum bytes of encoded service specs. The last spec may exceed the limit. */
 const specBytesPerStep = 1_000_000;
 
 type Type = 'services' | 'networks' | 'secrets' | 'configs' | 'volumes';
@@ -35,7 +35,7 @@ function namesIn(specs: readonly StackSpec[]): ReadonlyMap<Type, ReadonlySet<str
   return new Map(types.map((type) => [type, new Set(namesOf(type))]));
 }
 
-/** Whether nothing of the stack should be there. */
+/** Whether all of the stack's objects should be removed. */
 function isUnwantedWhole({ status, revision, deployment }: Stack): boolean {
   return (
     status?.state === StackState.REMOVING ||
@@ -45,7 +45,7 @@ function isUnwantedWhole({ status, revision, deployment }: Stack): boolean {
   );
 }
 
-/** Those that have failed, were replaced before they were ready, or were undone by a rollback. */
+/** The revisions that failed, were replaced before they were ready, or were undone by a rollback. */
 function failedOf(revisions: readonly StackRevision[]): ReadonlySet<StackRevision> {
   const rollbacks = revisions.filter(({ restoredRevision }) => restoredRevision > 0);
   const isUndone = (given: number): boolean =>
@@ -57,13 +57,13 @@ function failedOf(revisions: readonly StackRevision[]): ReadonlySet<StackRevisio
   );
 }
 
-/** Whether earlier deployments may have left something. */
+/** Whether earlier deployments may have left objects behind. */
 export const hasFailures = (tx: ReadTransaction, { id, revision }: Stack): boolean =>
   [...failedOf(stackRevisions(tx, id))].some(({ number }) => number !== revision);
 
 /**
- * Without pruning, only what later revisions than the restored one have added, and networks, secrets and configs that only
- * failed deployments had.
+ * Decides which objects to remove. Without pruning, these are only objects added after the restored revision, and
+ * networks, secrets and configs that only failed deployments had.
  */
 function wantedOf(tx: ReadTransaction, stack: Stack): Wanted {
   const isAll = stack.status?.state === StackState.REMOVING || stack.deployment?.isPruning === true;
@@ -118,7 +118,7 @@ function userOf(
 const isOfStack = ({ spec }: Network | Secret | Config | Volume, stack: string): boolean =>
   spec?.labels[stackLabel] === stack;
 
-/** The volumes that stay with backups, by the secret of these, in lower case. */
+/** Remaining volumes that have backups, by the lowercase name of the secret their backups use. */
 function backupsBySecret(
   tx: ReadTransaction,
   stack: string,
@@ -133,14 +133,14 @@ function backupsBySecret(
   return found;
 }
 
-/** Whether a rollback, or what it removes at its end, is in progress. */
+/** Whether a rollback, or the cleanup after it, is in progress. */
 const isRollingBack = ({ status, deployment }: Stack): boolean =>
   deployment?.isRollback === true &&
   (deployment.isCleaning ||
     status?.state === StackState.DEPLOYING ||
     status?.state === StackState.ROLLING_BACK);
 
-/** The services that a rollback in progress will remove, as the one that failed, which stays for a while for its logs. */
+/** The services that a rollback in progress will remove, e.g. the failed one, which is kept briefly for its logs. */
 export function leftByRollback(tx: ReadTransaction, stack: Stack): (name: string) => boolean {
   if (!isRollingBack(stack)) return () => false;
   const wanted = wantedOf(tx, stack);
@@ -179,7 +179,7 @@ function removeServices(tx: WriteTransaction, stack: Stack, wanted: Wanted, nowM
   return { isDone, recheckAtMs };
 }
 
-/** What others use stays. `more`: the transaction is full. */
+/** Objects that others use are kept. `more`: the transaction is full. */
 function removeObjects(
   tx: WriteTransaction,
   stack: Stack,
@@ -221,7 +221,7 @@ function removeObjects(
   return result;
 }
 
-/** What stays when the stack is removed, and why; one line each. */
+/** The objects that are kept when the stack is removed, and why; one line each. */
 export function usedByOthers(
   tx: ReadTransaction,
   stack: string,
@@ -252,7 +252,7 @@ export function usedByOthers(
   return lines;
 }
 
-/** Begins with the removal of a stack: the leader continues with what its services used. */
+/** Starts removing a stack and its services; the leader then removes the objects they used. */
 export function removeStack(
   tx: WriteTransaction,
   stack: Stack,
@@ -267,7 +267,7 @@ export function removeStack(
   );
 }
 
-/** One step of the removal; the next follows when objects are gone. At the end the stack itself is removed. */
+/** One step of the removal; the next follows once objects are deleted. At the end the stack itself is removed. */
 export function cleanStack(tx: WriteTransaction, stack: Stack, nowMs: Ms): Cleaning {
   const wanted = wantedOf(tx, stack);
   const services = removeServices(tx, stack, wanted, nowMs);

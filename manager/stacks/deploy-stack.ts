@@ -34,7 +34,7 @@ import {
 } from './stack-revisions.ts';
 
 export interface Deployment {
-  /** As from `checkedStack`. */
+  /** As returned by `checkedStack`. */
   readonly spec: StackSpec;
   /** Digests that were resolved for it. */
   readonly found: readonly ImageDigest[];
@@ -49,7 +49,7 @@ export interface Deployment {
 export interface Deployed {
   readonly stackId: string;
   readonly changes: readonly StackChange[];
-  /** Services that are no longer in the spec, and stay. */
+  /** Services that are no longer in the spec, but are kept. */
   readonly left: readonly string[];
 }
 
@@ -72,8 +72,11 @@ function requireDeployable(stack: Stack, basedOn: number | undefined): void {
   requireRevision(stack, basedOn);
 }
 
-/** Services that are no longer wanted are removed at the end, except those whose ports others take over. */
-function inTheWay(left: readonly Service[], specs: readonly ServiceSpec[]): readonly string[] {
+/** Services that are no longer in the spec are removed at the end; these must go first, as others take their ports. */
+function withPortConflicts(
+  left: readonly Service[],
+  specs: readonly ServiceSpec[],
+): readonly string[] {
   const keyOf = ({ protocol, publishedPort }: PortConfig): string =>
     portKey(protocol, publishedPort);
   const wanted = new Set(specs.flatMap(({ endpoint }) => (endpoint?.ports ?? []).map(keyOf)));
@@ -82,11 +85,11 @@ function inTheWay(left: readonly Service[], specs: readonly ServiceSpec[]): read
     .map(({ spec }) => spec?.name ?? '');
 }
 
-/** How the stack continues. */
+/** The stack's next state. */
 export interface Next {
   readonly status: StackStatus;
   readonly deployment: StackDeployment;
-  /** How the present deployment ended, if it was in progress. */
+  /** How the current deployment ended, if it was in progress. */
   readonly ended?: StackStatus;
 }
 
@@ -99,7 +102,7 @@ function writeStack(
 ): void {
   const before =
     present.revision === 0 ? undefined : findStackRevision(tx, present, present.revision);
-  // The history tells how each deployment ended.
+  // The history records how each deployment ended.
   if (before !== undefined && before.status === undefined)
     tx.update('stackRevision', {
       ...before,
@@ -109,7 +112,7 @@ function writeStack(
           ...present.status,
           state: StackState.FAILED,
           finishedAtMs: status.startedAtMs,
-          message: `revision ${revision.number} was deployed before it was ready`,
+          message: `revision ${revision.number} was deployed before this one was ready`,
         }),
     });
   addRevision(tx, revision, present.lastGoodRevision);
@@ -133,7 +136,7 @@ export function deployStack(
   const isLeft = known === undefined ? (): boolean => false : leftByRollback(tx, known);
   const removed = new Set([
     ...left.map((one) => one.spec?.name ?? '').filter(isLeft),
-    ...(isPruning ? inTheWay(left, spec.services) : []),
+    ...(isPruning ? withPortConflicts(left, spec.services) : []),
   ]);
   const changes = applyStack(
     tx,
@@ -225,8 +228,8 @@ function isResolvable(tx: ReadTransaction, spec: ServiceSpec): boolean {
 }
 
 /**
- * Makes an earlier revision the present one. Services that others have changed meanwhile stay as they are if this
- * happens because the deployment failed; `failed` is its service, which stays for a while if it is new.
+ * Makes an earlier revision the current one. After a failed deployment, `failed` names the service that failed, which
+ * is kept for a while if it is new, and services that were changed outside the stack in the meantime are not touched.
  */
 export function restoreRevision(
   tx: WriteTransaction,
@@ -243,7 +246,7 @@ export function restoreRevision(
   if (lost !== undefined)
     throw new ClusterError(
       'NOT_FOUND',
-      `revision ${number} of stack ${stack.name} cannot be restored: ${lost.spec?.name ?? ''} was removed since`,
+      `revision ${number} of stack ${stack.name} cannot be restored: ${lost.spec?.name ?? ''} has since been removed`,
     );
   const present = findStackRevision(tx, stack, stack.revision);
   const { services: deployed } = StackSpec.decode(present.spec);
@@ -273,7 +276,7 @@ export function restoreRevision(
     );
   const unwanted = [...added].filter((name) => !digests.has(name) && !others.has(name));
   const known = servicesOfStack(tx, stack.name).filter(({ spec: one }) => one?.name === failed);
-  const isKept = inTheWay(known, services).length === 0;
+  const isKept = withPortConflicts(known, services).length === 0;
   const changes = applyStack(
     tx,
     {

@@ -33,8 +33,8 @@ function isRolledBack(service: Service): boolean {
 }
 
 /**
- * The service, unless somebody else has changed or removed it since the deployment: then it is their concern. A
- * rollback by its own rules is a failure of the deployment.
+ * The service, unless it was changed or removed outside the stack since the deployment: then it is no longer tracked.
+ * If the service rolled itself back, it is still returned, since that fails the deployment.
  */
 export function deployedService(
   tx: ReadTransaction,
@@ -63,7 +63,7 @@ export function judgeStack(
       tasks: tx.tasksOfService(service.id),
       nowMs,
       sinceMs: status?.startedAtMs ?? 0,
-      // One that the service had before the deployment is not its failure.
+      // A rollback that began before the deployment does not fail it.
       isRollback: revision.restoredRevision > 0 || service.specVersion === state.specVersion,
       isMonitored: true,
       node: (id) => tx.get('node', id),
@@ -82,14 +82,14 @@ export function judgeStack(
     if (missing !== undefined)
       return {
         kind: 'failed',
-        message: `it waits for service ${missing}, which does not exist`,
+        message: `it is waiting for service ${missing}, which does not exist`,
         service: name,
         taskId: '',
       };
     late.push(service);
     recheckAtMs = Math.min(recheckAtMs, progress.recheckAtMs);
   }
-  // Those that wait for others are late because of them.
+  // Services that wait for dependencies are not the cause of the delay.
   const cause = late.find((service) => !isWaiting(service)) ?? late[0];
   if (cause === undefined) return { kind: 'done' };
   if (nowMs < deadlineAtMs) return { kind: 'under-way', recheckAtMs };
@@ -101,13 +101,13 @@ export function judgeStack(
   const why = (failure ?? pending)?.status?.error || '';
   return {
     kind: 'failed',
-    message: `it was not ready at the deadline of the deployment${why === '' ? '' : `: ${why}`}`,
+    message: `it was not ready by the deployment's deadline${why === '' ? '' : `: ${why}`}`,
     service: cause.spec?.name ?? '',
     taskId: failure?.id ?? '',
   };
 }
 
-/** A service that it waits for and that was removed. */
+/** A removed service that this one is still waiting for. */
 function missingDependency(
   tx: ReadTransaction,
   { spec, dependencyStatus }: Service,

@@ -4,7 +4,7 @@ import { stackLabel } from '#scheduler';
 import type { FileKind } from '../control/refs.ts';
 import type { ReadTransaction } from '../store/types.ts';
 
-/** The spec with the present data of secrets and configs that keep it. NOT_FOUND if the stack has no such object. */
+/** Fills in the current data of secrets and configs marked `isKept`. NOT_FOUND if the stack has no such object. */
 export function withKeptFiles(tx: ReadTransaction, given: StackSpec): StackSpec {
   const filled = (kind: FileKind, files: readonly StackSecret[]): readonly StackSecret[] =>
     files.map((one) => {

@@ -1,4 +1,4 @@
-/** Ends a deployment: marks it deployed, or restores what ran before. */
+/** Ends a deployment: marks it deployed, or restores the previous version. */
 import type { Ms } from '#lib';
 import { StackDeployment, StackState, StackStatus } from '#proto';
 import type { Stack } from '#proto';
@@ -9,12 +9,12 @@ import { restoreRevision } from './deploy-stack.ts';
 import type { Verdict } from './judge-stack.ts';
 import { findStackRevision } from './stack-revisions.ts';
 
-/** How long a new service that failed stays, so that the logs of its tasks can be read. */
+/** How long a new service that failed is kept, so that its tasks' logs can be read. */
 const keepLogsMs: Ms = 15_000;
 
 export type Failure = Extract<Verdict, { readonly kind: 'failed' }>;
 
-/** Writes how the present deployment has ended. */
+/** Writes how the current deployment has ended. */
 function finish(
   tx: WriteTransaction,
   stack: Stack,
@@ -24,7 +24,7 @@ function finish(
   const { revision: number } = stack;
   const isGood = status.state !== StackState.FAILED;
   const next = { ...StackDeployment.create(stack.deployment), ...deployment };
-  // What a failed deployment should have replaced may be all that works.
+  // No cleanup: the services that a failed deployment was meant to replace may be the only ones that work.
   const isKept = !isGood && next.keepsFailed;
   const isCleaning = !isKept && (next.isPruning || next.isRollback);
   const removesFailed = isGood && hasFailures(tx, stack);
@@ -48,7 +48,7 @@ export function succeed(tx: WriteTransaction, stack: Stack, nowMs: Ms): void {
   finish(tx, stack, { ...before, state, finishedAtMs: nowMs });
 }
 
-/** Ends it without restoring anything. `why`: why that is impossible; '' = it is not wanted. */
+/** Ends the deployment without a rollback. `why`: why a rollback is impossible; '' = none was requested. */
 export function giveUp(
   tx: WriteTransaction,
   stack: Stack,

@@ -8,7 +8,7 @@ import type { ImageToResolve } from '../images/index.ts';
 const namesOf = (task: TaskSpec | undefined): readonly string[] =>
   [...(task?.containers ?? []), ...(task?.initContainers ?? [])].map(({ image }) => image);
 
-/** The images that are new to the stack; with `isImageUpdated` all. `present`: its services. */
+/** The images that are new to the stack; all images with `isImageUpdated`. `present`: its services. */
 export function stackImagesToResolve(
   services: readonly ServiceSpec[],
   present: readonly Service[],

@@ -1,5 +1,5 @@
 /**
- * Follows deployments of stacks to their end, rolls back those that fail, and removes what a stack no longer wants.
+ * Tracks stack deployments to completion, rolls back those that fail, and removes objects a stack no longer needs.
  * Everything it needs is in the store, so a new leader continues where the old one stopped.
  */
 import { ClusterError, Pacer, durationBuckets, messageOf } from '#lib';
@@ -29,7 +29,7 @@ export class StackLoop implements LeaderLoop {
   readonly #deployments: Counter;
   readonly #ended: Counter;
   readonly #seconds: Histogram;
-  /** Names of the stacks to follow. */
+  /** Names of the stacks to track. */
   #open: ReadonlySet<string> = new Set();
   #watch: Subscription | undefined;
 
@@ -38,11 +38,11 @@ export class StackLoop implements LeaderLoop {
     const { metrics } = options;
     this.#deployments = metrics.counter(
       'tessera_stack_deployments_started_total',
-      'Deployments of stacks that were started, rollbacks included.',
+      'Stack deployments started, including rollbacks.',
     );
     this.#ended = metrics.counter(
       'tessera_stack_deployments_ended_total',
-      'Deployments of stacks that have ended: deployed, rolled-back or failed.',
+      'Stack deployments finished, by outcome: deployed, rolled-back or failed.',
       ['outcome'],
     );
     this.#seconds = metrics.histogram(

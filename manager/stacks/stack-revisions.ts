@@ -5,9 +5,9 @@ import type { ImageDigest, ServiceSpec, Stack, StackSecret } from '#proto';
 import type { FileKind } from '../control/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 
-/** Earlier revisions per stack. */
+/** Maximum earlier revisions per stack. */
 const revisionsMax = 10;
-/** Their specs together, encoded. */
+/** Maximum total size of their encoded specs. */
 const revisionBytesMax = 4 << 20;
 
 const none = new Uint8Array(0);
@@ -35,7 +35,7 @@ export interface LeftService {
   readonly imageDigests: readonly ImageDigest[];
 }
 
-/** What may run beside the services of a revision, by name: earlier ones had it, and were followed without pruning. */
+/** Leftover services that may run alongside a revision's own, by name: from earlier revisions, and never pruned. */
 function leftBeside(revisions: readonly StackRevision[], number: number): Map<string, LeftService> {
   let left = new Map<string, LeftService>();
   for (const one of revisions) {
@@ -52,7 +52,7 @@ function leftBeside(revisions: readonly StackRevision[], number: number): Map<st
   return left;
 }
 
-/** The services that ran beside those of this revision, and still exist, by name. */
+/** The leftover services that ran alongside this revision's own and still exist, by name. */
 export function leftServices(
   tx: ReadTransaction,
   { id: stackId }: Stack,
@@ -76,7 +76,7 @@ export function findStackRevision(
   );
 }
 
-/** Without the data of files, which their objects have. */
+/** Without secret and config data, which is stored in those objects. */
 function bareSpec(spec: StackSpec): StackSpec {
   const bare = (files: readonly StackSecret[]): readonly StackSecret[] =>
     files.map((one) => ({ ...one, data: none }));
@@ -106,7 +106,7 @@ export function revisionNow(
   });
 }
 
-/** Whether both restore the same. */
+/** Whether restoring either revision gives the same result. */
 export function isSameContent(a: StackRevision, b: StackRevision): boolean {
   const bytes = (one: StackRevision): Uint8Array =>
     StackRevision.encode(
@@ -122,7 +122,7 @@ export function isSameContent(a: StackRevision, b: StackRevision): boolean {
   return Buffer.compare(bytes(a), bytes(b)) === 0;
 }
 
-/** Adds a revision, and removes the oldest ones beyond the limits. `kept` is the number of one that stays. */
+/** Adds a revision, and removes the oldest ones beyond the limits. Revision number `kept` is never removed. */
 export function addRevision(tx: WriteTransaction, revision: StackRevision, kept: number): void {
   tx.create('stackRevision', revision);
   let bytes = 0;
@@ -136,8 +136,8 @@ export function addRevision(tx: WriteTransaction, revision: StackRevision, kept:
 }
 
 /**
- * Removes the earlier revisions of stacks that keep a replaced file, which is removed soon afterwards. False if it is needed:
- * by a service, a task, or a revision to which a deployment that fails returns.
+ * Removes the earlier stack revisions that refer to a replaced file, so that the file is removed soon afterwards. False if
+ * it is still needed: by a service, a task, or a stack's current or last good revision.
  */
 export function releaseFile(tx: WriteTransaction, fileId: string): boolean {
   for (const _ of tx.byIndex('service', 'file', fileId)) return false;
@@ -152,8 +152,8 @@ export function releaseFile(tx: WriteTransaction, fileId: string): boolean {
 }
 
 /**
- * The spec of a revision with the data of its secrets and configs. A file that was removed since is replaced by the
- * present one of the same name; without one it has no data.
+ * The spec of a revision with the data of its secrets and configs. A file that has since been removed is replaced by the
+ * current one of the same name; without one it has no data.
  */
 export function contentOf(tx: ReadTransaction, revision: StackRevision): StackSpec {
   const spec = StackSpec.decode(revision.spec);

@@ -1,4 +1,4 @@
-/** What failed in one deployment does not spoil the next, or the rollback. */
+/** A failure in one deployment does not break the next deployment, or the rollback. */
 import test from 'ava';
 import { Availability, ContainerSpec, NodeSpec, TaskSpec, TaskState } from '#proto';
 import { RestartCondition, RestartPolicy } from '#proto';
@@ -20,7 +20,7 @@ const job = stackService('shop_job', {
   spec: { job: { backoffLimit: 0, deadlineMs: 0 } },
 });
 
-/** All tasks with an image that `isMeant` end right after their start. */
+/** All tasks whose image matches `isMeant` exit right after they start. */
 const endAll = (
   world: StackWorld,
   state: TaskState,
@@ -47,7 +47,7 @@ for (const [what, service] of [
   ['a job', job],
   ['a service without restarts', withRestarts('app:1', RestartCondition.NONE)],
 ] as const)
-  test(`the same deployment tries ${what} again that has failed`, async (t) => {
+  test(`repeating a deployment retries ${what} that has failed`, async (t) => {
     const world = await StackWorld.make();
     endAll(world, FAILED);
     await world.deploy([service], {}, { keepsFailed: true });
@@ -57,7 +57,7 @@ for (const [what, service] of [
     t.is(await world.settled(), 'DEPLOYED');
   });
 
-test('the same deployment resumes a rollback that has failed', async (t) => {
+test('repeating a deployment resumes a rollback that has failed', async (t) => {
   const world = await StackWorld.make();
   await world.deploy([stackService('shop_web')]);
   await world.settled();
@@ -113,7 +113,7 @@ test('a rollback also repairs an unchanged job that failed because of the other 
   t.is(await world.settled(), 'ROLLED_BACK');
 });
 
-test('the end of a task from before the deployment does not count', async (t) => {
+test('the exit of a task from before the deployment does not count', async (t) => {
   const world = await StackWorld.make();
   endAll(world, COMPLETE);
   await world.deploy([withRestarts('app:1', RestartCondition.ON_FAILURE)]);

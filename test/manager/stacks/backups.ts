@@ -1,11 +1,11 @@
-/** Backups of a stack's volumes are set by hand, and last. */
+/** Backups of a stack's volumes are configured manually, and outlive deployments. */
 import test from 'ava';
 import { UpdateVolumeRequest, VolumeBackupPolicy, VolumeSpec } from '#proto';
 import type { RemoveStackResponse, VolumeSpec as Spec } from '#proto';
 import { aCall } from '#test/_support/control';
 import { StackWorld, stackSecret, stackService } from '#test/_support/stack-world';
 
-test('neither a deployment nor the removal of the stack ends the backups of a volume', async (t) => {
+test('neither a deployment nor removing the stack stops the backups of a volume', async (t) => {
   const world = await StackWorld.make();
   const credentials = 'aws_access_key_id=a\naws_secret_access_key=b\n';
   const parts = {
@@ -37,7 +37,7 @@ test('neither a deployment nor the removal of the stack ends the backups of a vo
   t.deepEqual(secrets, ['shop_s3']);
 });
 
-test('the secret of the backups can be in the same stack, also in its first deployment', async (t) => {
+test('the backup secret can be in the same stack, even in its first deployment', async (t) => {
   const world = await StackWorld.make();
   const credentials = 'aws_access_key_id=a\naws_secret_access_key=b\n';
   const backup = VolumeBackupPolicy.create({

@@ -88,10 +88,7 @@ test('at the deadline, the service that others wait for is blamed, with its reas
   t.is(await world.settled(), 'FAILED');
   const { failedService, message = '' } = world.stack()?.status ?? {};
   t.is(failedService, 'shop_db');
-  t.regex(
-    message,
-    /at the deadline of the deployment: 0\/3 nodes are available: 3 Insufficient cpu/,
-  );
+  t.regex(message, /by the deployment's deadline: 0\/3 nodes are available: 3 Insufficient cpu/);
 });
 
 test('an update waits for the update of its dependency; restarts, scaling and lost nodes do not', async (t) => {
@@ -104,7 +101,7 @@ test('an update waits for the update of its dependency; restarts, scaling and lo
     dependent('shop_web', web, { image: 'app:2' }),
     stackService('shop_db', { image: 'app:2' }),
   ]);
-  // The new database needs its time; meanwhile the old web is restarted as it was.
+  // The new database is slow to start; in the meantime web is restarted with its old version.
   const [old] = world.running(world.store.view((tx) => tx.serviceByName('shop_web')?.id ?? ''));
   await world.endTask(old?.id ?? '', TaskState.FAILED);
   t.is(await world.settled(), 'DEPLOYED');
@@ -177,7 +174,7 @@ test('a missing or failing dependency is ignored if it is optional', async (t) =
   t.pass();
 });
 
-test('why says what a service waits for', async (t) => {
+test('tsctl why reports what a service is waiting for', async (t) => {
   const world = await StackWorld.make();
   world.breakImage('db:1');
   await world.deploy(
@@ -203,7 +200,7 @@ test('why says what a service waits for', async (t) => {
   );
 });
 
-test('refused: cycles, dependencies on nothing, and waiting for the end of a service', async (t) => {
+test('rejected: cycles, dependencies on missing services, and waiting for a non-job service to complete', async (t) => {
   const world = await StackWorld.make();
   const deploy = (services: readonly ServiceSpec[]): Promise<string> =>
     refusal(world.deploy(services));
@@ -229,7 +226,7 @@ test('refused: cycles, dependencies on nothing, and waiting for the end of a ser
   );
 });
 
-test('a service can be changed after its dependency was removed by hand', async (t) => {
+test('a service can be changed after its dependency was removed manually', async (t) => {
   const world = await StackWorld.make();
   const web = dependent('shop_web', [after('shop_db', HEALTHY)]);
   await world.deploy([web, stackService('shop_db')]);
@@ -267,7 +264,7 @@ test('jobs run again with a deployment that changes something else, after what t
   t.deepEqual(created(), ['shop_db app:2', 'shop_migrate app:1']);
 });
 
-test('a job that is removed as soon as it has completed counts', async (t) => {
+test('a job that is removed as soon as it has completed satisfies the dependency', async (t) => {
   const world = await StackWorld.make();
   world.agents.fate = (task) =>
     task.jobRun > 0 ? { afterMs: 100, state: TaskState.COMPLETE } : undefined;
@@ -279,14 +276,14 @@ test('a job that is removed as soon as it has completed counts', async (t) => {
   t.deepEqual(world.images(), { shop_web: ['app:1'] });
 });
 
-test('a deployment fails if somebody removes what its services wait for', async (t) => {
+test('a deployment fails if a dependency that its services wait for is removed', async (t) => {
   const world = await StackWorld.make();
   world.agents.startMs = 10_000;
   await world.deploy([stackService('shop_db'), dependent('shop_web', [after('shop_db', HEALTHY)])]);
   const remove = RemoveServiceRequest.create({ ref: 'shop_db' });
   await world.call(world.control.removeService(remove, aCall()) as Promise<unknown>);
   t.is(await world.settled(), 'FAILED');
-  t.is(world.stack()?.status?.message, 'it waits for service shop_db, which does not exist');
+  t.is(world.stack()?.status?.message, 'it is waiting for service shop_db, which does not exist');
 });
 
 test('the rollback of a service does not wait for others', async (t) => {

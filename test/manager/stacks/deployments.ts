@@ -35,7 +35,7 @@ test('a deployment is done when all services have converged', async (t) => {
   t.is(world.stack()?.lastGoodRevision, 1);
 });
 
-test('if an update fails, all services return to what ran before, and the stack tells why', async (t) => {
+test('if an update fails, all services return to the previous version, and the stack reports why', async (t) => {
   const world = await StackWorld.make();
   const db = stackService('shop_db');
   await world.deploy([stackService('shop_web', { replicas: 2 }), db, stackService('shop_old')]);
@@ -148,7 +148,7 @@ for (const { isFirst, failing } of [
     t.deepEqual(new Set(names), new Set(isFirst ? ['shop_web'] : before));
   });
 
-test('a stack is removed with all that only it uses, and can be deployed again at once', async (t) => {
+test('a stack is removed with every object that only it uses, and can be redeployed immediately', async (t) => {
   const world = await StackWorld.make();
   const parts = {
     networks: [stackNetwork('shop_default'), stackNetwork('shop_shared')],
@@ -189,7 +189,7 @@ test('a stack is removed with all that only it uses, and can be deployed again a
   await world.clock.until(() => secrets() === 1, 60_000, 'earlier secrets are gone');
 });
 
-test('volumes made for each replica are removed with the volumes of the stack', async (t) => {
+test('per-replica volumes are removed with the volumes of the stack', async (t) => {
   const world = await StackWorld.make();
   const mounts = ['shop-{{.Task.Slot}}', 'common'].map((source, at) =>
     Mount.create({ kind: MountKind.CLUSTER, source, target: `/data${at}` }),
@@ -206,7 +206,7 @@ test('volumes made for each replica are removed with the volumes of the stack', 
   t.deepEqual(left, ['common'], 'a volume with a fixed name may have other users');
 });
 
-test('secrets of revisions are kept, and a rollback brings their content back', async (t) => {
+test('secrets of revisions are kept, and a rollback restores their content', async (t) => {
   const world = await StackWorld.make();
   const web = stackService('shop_web', { secrets: ['shop_password'] });
   for (const data of ['one', 'two']) {
@@ -228,7 +228,7 @@ test('secrets of revisions are kept, and a rollback brings their content back', 
   t.is((await world.history())[0]?.restoredRevision, 3, 'the last one that differs');
 });
 
-test('a service that somebody has changed during the deployment stays so when it fails', async (t) => {
+test('a service that was changed manually during a deployment keeps that change when the deployment fails', async (t) => {
   const world = await StackWorld.make();
   const stack = (image: string): ServiceSpec[] =>
     ['shop_a', 'shop_b', 'shop_c'].map((name) => stackService(name, { image }));
@@ -262,10 +262,10 @@ test('a new deployment replaces one in progress', async (t) => {
   t.is(await world.settled(), 'DEPLOYED');
   const [present, before] = await world.history();
   t.is(present?.number, 2);
-  t.is(before?.status?.message, 'revision 2 was deployed before it was ready');
+  t.is(before?.status?.message, 'revision 2 was deployed before this one was ready');
 });
 
-test('a deployment that is not ready at its deadline is rolled back; with keeps_failed it stays', async (t) => {
+test('a deployment that is not ready by its deadline is rolled back, unless keeps_failed is set', async (t) => {
   const world = await StackWorld.make();
   await world.deploy([stackService('shop_web')]);
   await world.settled();
@@ -275,7 +275,7 @@ test('a deployment that is not ready at its deadline is rolled back; with keeps_
   const startedAtMs = world.clock.now();
   t.is(await world.settled(), 'FAILED');
   t.is(world.clock.now() - startedAtMs < 31_000, true);
-  t.is(world.stack()?.status?.message, 'it was not ready at the deadline of the deployment');
+  t.is(world.stack()?.status?.message, "it was not ready by the deployment's deadline");
   t.is(
     world.store.view((tx) => tx.serviceByName('shop_web')?.spec?.task?.containers[0]?.image),
     'app:2',
@@ -307,7 +307,7 @@ test('a deployment does not wait for the task of a global service on a lost node
   await world.clock.until(() => updated().length === 3, 60_000, 'the node that is back is updated');
 });
 
-test('with keeps_failed, what a failed deployment should have replaced stays', async (t) => {
+test('with keeps_failed, the services that a failed deployment was meant to replace are kept', async (t) => {
   const world = await StackWorld.make();
   const options = { isPruning: true, keepsFailed: true };
   await world.deploy([stackService('shop_old')], {}, options);
@@ -323,7 +323,7 @@ test('with keeps_failed, what a failed deployment should have replaced stays', a
   t.deepEqual(world.images(), { shop_new: ['app:2'] });
 });
 
-test('services removed by hand come back with the next deployment', async (t) => {
+test('services removed manually come back with the next deployment', async (t) => {
   const world = await StackWorld.make();
   const stack = [stackService('shop_web'), stackService('shop_db')];
   await world.deploy(stack);
@@ -346,14 +346,14 @@ test('a port moves from one service of the stack to another', async (t) => {
     stackService('shop_proxy', { spec: { endpoint } }),
   ]);
   t.is(await world.settled(), 'DEPLOYED');
-  // Renamed: the former service is in the way.
+  // Renamed: the old service still holds the port.
   await world.deploy([stackService('shop_front', { spec: { endpoint } })], {}, { isPruning: true });
   t.is(await world.settled(), 'DEPLOYED');
   const isOnly = (): boolean => world.store.view((tx) => tx.count('service')) === 1;
   await world.clock.until(isOnly, 60_000, 'others are removed');
 });
 
-test('a rollback also removes what deployments have added that were replaced before they were ready', async (t) => {
+test('a rollback also removes objects added by deployments that were replaced before they were ready', async (t) => {
   const world = await StackWorld.make();
   await world.deploy([stackService('shop_web')]);
   await world.settled();
@@ -412,7 +412,7 @@ test('a new leader continues a deployment, and its rollback', async (t) => {
   t.deepEqual(world.images(), { shop_web: ['app:1', 'app:1', 'app:1'], shop_db: ['app:1'] });
 });
 
-test('a repeated deployment does not interrupt the removal of what the last one has left out', async (t) => {
+test('a repeated deployment does not interrupt the removal of objects that the previous one dropped', async (t) => {
   const world = await StackWorld.make();
   const parts = { networks: [stackNetwork('shop_back')] };
   const old = stackService('shop_old', { network: 'shop_back' });

@@ -1,4 +1,4 @@
-/** What waits for a long time costs nothing while others work. */
+/** Objects that wait for a long time cause no loop passes while unrelated services change. */
 import test from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import type { Metrics } from '#lib';
@@ -10,7 +10,7 @@ import type { ReadTransaction, Store } from '#manager/store/types';
 import { aServiceOf } from '#test/_support/orchestration';
 import { StackWorld, stackSecret, stackService } from '#test/_support/stack-world';
 
-/** Passes of the loop while tasks of a service end that has nothing to do with it. */
+/** Passes of the loop while tasks of an unrelated service exit. */
 async function passesOf(
   world: StackWorld,
   make: (options: LoopDependencies) => LeaderLoop,

@@ -23,18 +23,18 @@ function largeServices(count: number, bytes: number, prefix = 'shop'): ServiceSp
   );
 }
 
-test('200 services of usual size can be deployed and updated; more are refused', async (t) => {
+test('200 services of typical size can be deployed and updated; more are rejected', async (t) => {
   const world = await StackWorld.make();
   await world.deploy(largeServices(200, 1_000));
   const { changes } = await world.deploy(largeServices(200, 1_001));
   t.is(changes.length, 200);
   t.is(
     await refusal(world.deploy(largeServices(201, 1))),
-    'INVALID_SPEC: services of one stack: too many entries (201): use at most 200',
+    'INVALID_SPEC: services per stack: too many entries (201): use at most 200',
   );
 });
 
-test('a stack that exceeds an entry of the log is refused with what to do', async (t) => {
+test('a stack that exceeds the log entry size limit is rejected with a remedy', async (t) => {
   const world = await StackWorld.make();
   t.regex(
     await refusal(world.deploy(largeServices(100, 20_000))),
@@ -43,12 +43,12 @@ test('a stack that exceeds an entry of the log is refused with what to do', asyn
   const secrets = ['a', 'b', 'c'].map((name) => stackSecret(name, 'x'.repeat(500_000)));
   t.regex(
     await refusal(world.deploy([], { secrets })),
-    /^INVALID_SPEC: the secrets and configs of the stack have 1500000 bytes, more than 1200000/,
+    /^INVALID_SPEC: the stack's secrets and configs total 1500000 bytes, more than 1200000/,
   );
   t.is(world.stack(), undefined);
 });
 
-test('a stack with more than one transaction can write is removed in steps', async (t) => {
+test('a stack too large for one transaction is removed in steps', async (t) => {
   const world = await StackWorld.make();
   const endpoint = EndpointSpec.create({ ports: [PortConfig.create({ targetPort: 80 })] });
   for (const prefix of ['a', 'b', 'c']) {
@@ -70,7 +70,7 @@ test('a stack with more than one transaction can write is removed in steps', asy
   );
 });
 
-test('a deployment fails without a rollback if that exceeds an entry of the log', async (t) => {
+test('a deployment fails without a rollback if the rollback would exceed the log entry size limit', async (t) => {
   const world = await StackWorld.make();
   await world.deploy([...largeServices(5, 1, 'a'), ...largeServices(5, 1, 'b')]);
   await world.settled();
@@ -86,7 +86,7 @@ test('a deployment fails without a rollback if that exceeds an entry of the log'
   );
 });
 
-test('revisions that nothing returns to make room for new configs', async (t) => {
+test('revisions that no rollback needs are dropped to make room for new configs', async (t) => {
   const world = await StackWorld.make();
   const names = ['a', 'b', 'c'];
   const configOf = (name: string, round: number): StackConfig =>

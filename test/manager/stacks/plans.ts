@@ -106,7 +106,7 @@ const changes: Readonly<Record<string, NonNullable<PlannedChange['request']>>> =
   removal: { kind: 'removeStack', removeStack: RemoveStackRequest.create({ ref: 'shop' }) },
 };
 
-/** A world with two revisions, and the plan that it has made for the change. */
+/** A world with two revisions, and its plan for the change. */
 async function sealedPlan(
   request: PlannedChange['request'],
 ): Promise<{ readonly world: StackWorld; readonly apply: () => Promise<unknown> }> {
@@ -127,7 +127,7 @@ async function sealedPlan(
 }
 
 for (const [what, request] of Object.entries(changes)) {
-  test(`the plan of a ${what} does not undo a deployment that is made while it is checked`, async (t) => {
+  test(`the plan of a ${what} does not undo a deployment that happens while the plan is being checked`, async (t) => {
     const { world, apply } = await sealedPlan(request);
     const { store } = world;
     const fork = store.fork.bind(store);
