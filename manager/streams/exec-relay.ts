@@ -1,4 +1,4 @@
-/** Exec on the manager that a client has called: passes messages on between the client and the task's node. */
+/** Exec on the manager that a client has called: relays messages between the client and the task's node. */
 import { ClusterError, withDeadline } from '#lib';
 import type { Clock, Logger, Metrics, Ms } from '#lib';
 import { encodedBy, ExecInput, ExecOutput, OpenExecRequest } from '#proto';
@@ -7,14 +7,14 @@ import { printable } from '../agent-requests/index.ts';
 import { authorized } from '../control/authorize.ts';
 import type { StreamHub } from './stream-hub-io.ts';
 
-/** For the first message of the client. */
+/** Time for the client to send its first message. */
 const startDeadlineMs: Ms = 10_000;
 
 type ControlHandlers = Handlers<typeof ControlService>;
 
 export interface ExecRelayOptions {
   readonly hub: Pick<StreamHub, 'expect'>;
-  /** The node of this manager. */
+  /** This manager's node. */
   readonly nodeId: string;
   /** Calls the leader. */
   readonly openExec: ControlHandlers['openExec'];
@@ -39,7 +39,7 @@ function relay(options: ExecRelayOptions): ControlHandlers['exec'] {
     if (context.signal.aborted) onAbort();
     void sendInput(messages, stream);
     try {
-      // Sent on as it came, without encoding it again.
+      // Forwarded as received, without re-encoding.
       for await (const bytes of stream.incoming)
         yield encodedBy(ExecOutput.decode(bytes), () => bytes);
     } catch (error) {
@@ -67,7 +67,7 @@ async function open(
     const task = await openExec(request, context);
     const connected = await expected.opened;
     if (connected.nodeId === task.nodeId) return connected.stream;
-    const error = new ClusterError('PERMISSION_DENIED', 'another node has answered: try again');
+    const error = new ClusterError('PERMISSION_DENIED', 'an unexpected node answered: try again');
     connected.stream.fail(error);
     throw error;
   } catch (error) {

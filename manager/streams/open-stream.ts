@@ -2,7 +2,7 @@ import { ClusterError } from '#lib';
 import { StreamHello, WorkOpenStream } from '#proto';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
 
-/** One end of a stream: a node, and which of its handlers gets what. */
+/** One end of a stream: a node, the kind of handler to run there, and the request for that handler. */
 export interface StreamEnd {
   readonly nodeId: string;
   readonly kind: string;
@@ -29,8 +29,8 @@ export async function openStream(
 }
 
 /**
- * On the leader: connects a stream of one node with one of another. The manager at `address` passes the bytes on; choose a
- * follower for much data. Resolves when both are connected; the nodes end the stream themselves.
+ * On the leader: opens a stream between two nodes. The manager at `address` relays the data; choose a
+ * follower for large transfers. Resolves when both are connected; the nodes end the stream themselves.
  */
 export async function connectNodes(
   work: AgentRequestRouter,

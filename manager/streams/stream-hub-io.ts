@@ -1,4 +1,4 @@
-/** The manager's side of streams between nodes: accepts connections, and joins those of two nodes. */
+/** The manager's side of streams between nodes: accepts connections, and pipes two nodes' connections together. */
 import type { Socket } from 'node:net';
 import { ClusterError, messageOf, newId } from '#lib';
 import type { Clock, Logger, Metrics, Ms, Random, Timer } from '#lib';
@@ -6,10 +6,10 @@ import { StreamHello } from '#proto';
 import type { NodeStream } from '#proto';
 import { streamOn } from '#proto/node-stream-io';
 
-/** For a node to connect and send its hello, and for its peer to do the same. */
+/** Time for a node to connect and send its hello, and for its peer to do the same. */
 const openDeadlineMs: Ms = 10_000;
 const helloBytesMax = 1024;
-/** Streams at the same time; more are refused. */
+/** Maximum concurrent streams; further connections are refused. */
 const streamsMax = 2_000;
 const lengthBytes = 4;
 
@@ -51,12 +51,12 @@ export class StreamHub {
     this.#options = options;
     options.metrics.observedGauge(
       'tessera_node_streams',
-      'Open streams of nodes on this manager: processes in tasks, copies of files.',
+      'Open node streams on this manager, e.g. exec sessions and file copies.',
       () => this.#sockets.size,
     );
   }
 
-  /** Waits for a stream to this manager; the caller has a node asked for it. */
+  /** Waits for a stream to this manager; the caller arranges for a node to open it. */
   expect(): ExpectedStream {
     const { clock, random } = this.#options;
     const hello = StreamHello.create({ streamId: newId(random) });
@@ -98,7 +98,7 @@ export class StreamHub {
     else waiting.accept(socket, nodeId);
   }
 
-  /** Both nodes name each other and the same id, which the leader has told only them. */
+  /** Both nodes name each other and the same id, which the leader gave only to them. */
   #join(socket: Socket, nodeId: string, hello: StreamHello): void {
     const peer = this.#take(keyOf(`${hello.peerNodeId}>${nodeId}`, hello));
     if (peer !== undefined) {
@@ -108,7 +108,7 @@ export class StreamHub {
     const key = keyOf(`${nodeId}>${hello.peerNodeId}`, hello);
     const join = (other: Socket): void => {
       socket.pipe(other).pipe(socket);
-      // Once everything is written.
+      // Closes the other side once everything is written.
       socket.once('close', () => other.destroySoon());
       other.once('close', () => socket.destroySoon());
     };
@@ -136,7 +136,7 @@ export class StreamHub {
   }
 
   #refuse(socket: Socket, nodeId: string, reason: string): void {
-    this.#options.log.warn('stream of a node refused', { nodeId, reason });
+    this.#options.log.warn('node stream refused', { nodeId, reason });
     socket.destroy();
   }
 }
