@@ -39,7 +39,7 @@ export function runsKeptOf(schedule: JobSchedule): RunsKept {
   };
 }
 
-/** The service without a next start and time limits of its runs, for simulations, where hours pass at once. */
+/** The service without its next start time and run time limits, for simulations, where hours pass instantly. */
 export function withoutTimes(service: Service): Service {
   const { jobStatus, spec } = service;
   if (jobStatus === undefined || spec === undefined) return service;

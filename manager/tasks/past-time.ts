@@ -4,8 +4,8 @@ import type { Ms } from '#lib';
 export const clockDifferenceMaxMs: Ms = 60_000;
 
 /**
- * A stored time that has passed; 0, which is long ago, if it is in the future: it was written with a clock that was
- * ahead, such as that of a host that had just started. What is counted from it would not end for hours.
+ * A stored time that should be in the past; 0 (long ago) if it is in the future. Such a time was written by a clock that
+ * was ahead, e.g. on a host that had just booted, and a timeout measured from it would not expire for hours.
  */
 export function pastTime(atMs: Ms, nowMs: Ms): Ms {
   return atMs > nowMs + clockDifferenceMaxMs ? 0 : atMs;

@@ -58,12 +58,12 @@ export function isGlobal(service: Service): boolean {
   return kind === 'global' || kind === 'globalJob';
 }
 
-/** Whether its slots start one after the other, and keep their addresses. */
+/** Whether its slots start one at a time, and keep their addresses. */
 export function isOrdered({ spec }: Service): boolean {
   return spec?.startOrder === StartOrder.ORDERED && spec.mode?.kind === 'replicated';
 }
 
-/** Whether the service has this slot, and the next task of the slot gets the addresses of the last. */
+/** Whether the service has this slot, and the slot's next task gets the previous task's addresses. */
 export function keepsAddresses(service: Service | undefined, slot: number): boolean {
   if (service === undefined || service.isRemoving || !isOrdered(service)) return false;
   return slot > 0 && slot <= replicasOf(service);

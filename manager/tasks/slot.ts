@@ -30,14 +30,14 @@ export function byAge(a: Task, b: Task): number {
 }
 
 /**
- * For the tasks of one slot, oldest first. Clocks may be set back, but the spec version of a slot only rises, until all of
+ * For the tasks of one slot, oldest first. Clocks may be set back, but a slot's spec version only increases, until all of
  * its tasks are marked for removal.
  */
 export function bySuccession(a: Task, b: Task): number {
   return Number(isMember(a)) - Number(isMember(b)) || a.specVersion - b.specVersion || byAge(a, b);
 }
 
-/** Of several tasks of a slot that had addresses, the newest that has not stopped counts, else the last that has. */
+/** Among a slot's tasks that had addresses, the newest that has not stopped wins; if all have, the last to stop. */
 export function isLaterHolder(task: Task, present: Task): boolean {
   if (task.id === present.id) return true;
   if (isStopped(task) !== isStopped(present)) return isStopped(present);

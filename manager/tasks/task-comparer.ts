@@ -1,4 +1,4 @@
-/** Compares tasks with the present spec of their service. */
+/** Compares tasks with the current spec of their service. */
 import { satisfiesPlacement } from '#scheduler';
 import { TaskState } from '#proto';
 import type { Node, PortConfig, Service, Task, TaskSpec } from '#proto';
@@ -71,7 +71,7 @@ export class TaskComparer {
   isOutdated(task: Task): boolean {
     const hasPorts = task.ports.length + this.#ports.length > 0;
     if (hasPorts && !isSame(task.ports, this.#ports)) return true;
-    // A NEW task gets its addresses later, by the service's present needs.
+    // A NEW task gets its addresses later, according to the service's current needs.
     if (this.#isIngressNeeded && stateOf(task) > TaskState.NEW && !isOnIngress(task)) return true;
     if (task.specVersion === this.#service.specVersion) return false;
     const comparison = this.#compare(task);

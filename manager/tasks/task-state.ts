@@ -36,7 +36,7 @@ export function isUnready({ status }: Task): boolean {
   return status?.containers.some(({ readiness }) => readiness?.state === UNHEALTHY) === true;
 }
 
-/** And neither unhealthy nor unready: it serves clients. */
+/** RUNNING, and neither unhealthy nor unready: it serves clients. */
 export function isRunning(task: Task): boolean {
   return stateOf(task) === TaskState.RUNNING && !isUnhealthy(task) && !isUnready(task);
 }

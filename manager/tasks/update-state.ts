@@ -2,7 +2,7 @@
 import { UpdateState } from '#proto';
 import type { Service } from '#proto';
 
-/** Of the service's present spec. */
+/** The update state for the service's current spec. */
 export function updateStateOf(service: Service): UpdateState {
   const status = service.updateStatus;
   if (status === undefined) return UpdateState.NONE;

@@ -62,7 +62,7 @@ const refused = [
   ['is assigned without a node', task(TaskState.PENDING), task(TaskState.ASSIGNED, { nodeId: '' })],
 ] as const;
 for (const [what, old, next] of refused) {
-  test(`a task that ${what} is refused`, (t) => {
+  test(`a task that ${what} is rejected`, (t) => {
     t.throws(() => assertTransition(old, next), { instanceOf: AssertionError });
   });
 }
