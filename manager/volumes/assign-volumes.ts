@@ -1,4 +1,4 @@
-/** Ties the volumes of a task to its node, in the transaction that assigns the task. */
+/** Pins a task's volumes to its node, in the transaction that assigns the task. */
 import { newId } from '#lib';
 import type { Random } from '#lib';
 import { TaskVolume, Volume, VolumeSpec, clusterMountsOf, clusterVolumesOf } from '#proto';
@@ -11,7 +11,7 @@ const none: readonly TaskVolume[] = [];
 
 /**
  * The volumes as the task mounts them on this node; undefined if one of them is elsewhere. Missing ones are created, and
- * unused ones get their node.
+ * unused ones are assigned to this node.
  */
 export function assignVolumes(
   tx: WriteTransaction,
@@ -46,7 +46,7 @@ export function assignVolumes(
   });
 }
 
-/** A volume for each replica belongs to the stack, which is removed with it. One with a fixed name may be shared. */
+/** A per-replica volume belongs to the stack and is removed with its volumes. One with a fixed name may be shared. */
 function newVolume(name: string, { labels, spec: task }: Task, random: Random): Volume {
   const stack = labels[stackLabel];
   const isShared = clusterMountsOf(task).some(({ source }) => source === name);

@@ -1,13 +1,13 @@
 /**
- * Volumes of the cluster. One node has the data of a volume, and its tasks run there; when they cannot, the data moves
+ * Cluster volumes. One node holds a volume's data, and its tasks run there; when they cannot, the data moves
  * first. This folder owns all fields of a volume but its spec.
  *
  * | file | what it does |
  * |---|---|
- * | `assign-volumes.ts` | gives a new volume the node of its first task |
+ * | `assign-volumes.ts` | assigns a new volume to its first task's node |
  * | `location.ts` | tells the scheduler where the tasks of a volume can run |
  * | `plan-volume.ts` | decides the next step of a move, loss or removal |
- * | `volume-mover.ts` | does these steps |
+ * | `volume-mover.ts` | runs these steps |
  * | `volume-backups.ts` | archives volumes on their schedule |
  * | `object-store.ts` | finds S3-compatible stores and their credentials |
  * | `transfers.ts` | copies data from node to node |

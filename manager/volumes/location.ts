@@ -18,7 +18,7 @@ type NodeOf = (id: string) => Node | undefined;
 const nameOf = (nodeOf: NodeOf, id: string): string =>
   nodeOf(id)?.description?.hostname || id || 'another node';
 
-/** Whether the node with the data is gone or not running. */
+/** Whether the node with the data was removed or is DOWN. */
 export function isLost({ nodeId }: Volume, nodeOf: NodeOf): boolean {
   if (nodeId === '') return false;
   const node = nodeOf(nodeId);
@@ -32,6 +32,8 @@ export function volumeLocation(volume: Volume, nodeOf: NodeOf): VolumeLocation |
   if (!isLeaving(volume)) return { nodeId, state: `is on ${nameOf(nodeOf, nodeId)}` };
   const target = move?.nodeId ?? '';
   const state =
-    target === '' ? 'waits for a suitable node' : `is being moved to ${nameOf(nodeOf, target)}`;
+    target === ''
+      ? 'is waiting for a suitable node'
+      : `is being moved to ${nameOf(nodeOf, target)}`;
   return { nodeId: '', state };
 }

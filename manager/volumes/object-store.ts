@@ -1,10 +1,10 @@
-/** S3-compatible stores for backups: their URLs, and the credentials in secrets of the cluster. Has no side effects. */
+/** S3-compatible stores for backups: their URLs, and the credentials in cluster secrets. Has no side effects. */
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
 import { ObjectStore } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 
-/** Names as in the credentials and config files of AWS. */
+/** Key names from the AWS credentials and config files. */
 const fields = {
   aws_access_key_id: 'accessKey',
   aws_secret_access_key: 'secretKey',
@@ -29,7 +29,7 @@ export function parseStoreUrl(url: string): StorePlace {
   const isPath = !/\p{Cc}/u.test(path) && !path.split('/').some((one) => /^\.{1,2}$/.test(one));
   if (bucket !== '' && isPath && path.length <= keyLengthMax)
     return { bucket, path: path.replace(/\/+$/, '') };
-  throw new ClusterError('INVALID_SPEC', `invalid URL of a store: use s3://BUCKET/FOLDER`);
+  throw new ClusterError('INVALID_SPEC', `invalid store URL: use s3://BUCKET/FOLDER`);
 }
 
 const isObject = (path: string): boolean => /\.tar(?:\.gz)?$/.test(path);
@@ -49,7 +49,7 @@ export function archiveKey({ path }: StorePlace): string {
   throw new ClusterError('INVALID_ARGUMENT', 'the URL names no archive: use s3://BUCKET/NAME.tar');
 }
 
-/** FAILED_PRECONDITION if the content is not as in a credentials file of AWS. */
+/** FAILED_PRECONDITION if the content is not in the format of an AWS credentials file. */
 function parseCredentials(name: string, data: Uint8Array): Partial<ObjectStore> {
   const found: Record<string, string> = {};
   for (const line of Buffer.from(data).toString().split('\n')) {
@@ -60,7 +60,7 @@ function parseCredentials(name: string, data: Uint8Array): Partial<ObjectStore> 
   const refuse = (why: string): never => {
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `secret ${name} ${why}: it needs lines as in the credentials file of AWS, aws_access_key_id=... and` +
+      `secret ${name} ${why}: it needs the lines of an AWS credentials file, aws_access_key_id=... and` +
         ' aws_secret_access_key=..., and for other stores endpoint_url=https://HOST',
     );
   };
@@ -71,7 +71,7 @@ function parseCredentials(name: string, data: Uint8Array): Partial<ObjectStore> 
   return found;
 }
 
-/** Where an object is, with the present credentials. */
+/** Where an object is, with the current credentials. */
 export function objectStoreOf(
   tx: ReadTransaction,
   secretName: string,

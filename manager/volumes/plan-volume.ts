@@ -1,12 +1,12 @@
 /**
- * Decides the next step for one volume from the present state of the cluster. Pure. A move goes through these states, each of
- * them stored, so that a new leader continues:
+ * Decides the next step for one volume from the current cluster state. Pure. A move goes through these states, each of
+ * which is stored, so that a new leader can continue it:
  *
- *   AHEAD   the data is copied to the future node while tasks run
+ *   AHEAD   the data is copied to the target node while tasks run
  *   FINAL   its tasks are stopped; once none runs, its node refuses new ones, and what has changed is copied
- *   done    the other node has the volume, with the next epoch; the earlier copy is deleted
+ *   done    the target node has the volume, with the next epoch; the earlier copy is deleted
  *
- * A copy that is to be deleted is recorded with its epoch. Whatever the same node gets later has a higher one, so that a late
+ * A copy that is to be deleted is recorded with its epoch. Any later copy on the same node has a higher epoch, so a late
  * or repeated deletion does no harm.
  */
 import type { Ms } from '#lib';
@@ -14,7 +14,7 @@ import { Availability, NodeState, VolumeMove, VolumeMovePhase } from '#proto';
 import type { Node, Volume, VolumeCopy } from '#proto';
 import { isLeaving, isMountedAnywhere } from './location.ts';
 
-/** A lost volume is replaced by an empty one, if its service wants that, after its node has been down for this long. */
+/** A lost volume is replaced by an empty one, if its service allows that, after its node has been down for this long. */
 export const lossDelayMs: Ms = 60_000;
 
 export interface VolumeFacts {
@@ -22,11 +22,11 @@ export interface VolumeFacts {
   node(id: string): Node | undefined;
   /** Tasks on its node that use the volume and have not stopped. */
   readonly userCount: number;
-  /** Tasks wait for the volume and cannot run on its node. */
+  /** Some tasks are waiting for the volume and cannot run on its node. */
   readonly isNeededElsewhere: boolean;
-  /** A waiting task that starts with an empty volume if the data is lost. */
+  /** A waiting task accepts an empty volume if the data is lost. */
   readonly isEmptyAccepted: boolean;
-  /** The best node for its tasks, apart from the present one; undefined = none. */
+  /** The best node for its tasks, apart from the current one; undefined = none. */
   target(): string | undefined;
 }
 
@@ -50,7 +50,7 @@ const copyOf = (nodeId: string, epoch: number, isKept = false): VolumeCopy => ({
   isKept,
 });
 
-/** Old copies, and the target of a given-up move, without those on a node that gets the data again. */
+/** Old copies, plus `added` (e.g. an abandoned move's target), without any on `except`, which gets the data again. */
 function copiesWith(
   { oldCopies }: Volume,
   added: readonly VolumeCopy[],
@@ -159,7 +159,7 @@ export function afterCopy(volume: Volume, copied: VolumeMove, bytes: number): Vo
   };
 }
 
-/** The volume after its data was replaced on this node. Its epoch is above all that nodes may have of it. */
+/** The volume after its data was replaced on this node. Its epoch is higher than that of any existing copy. */
 export function restoredVolume(volume: Volume, toNodeId: string): Volume {
   const { nodeId, epoch, move } = volume;
   const added = [copyOf(nodeId, epoch, true), copyOf(move?.nodeId ?? '', epoch + 1)];

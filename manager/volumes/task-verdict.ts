@@ -3,8 +3,8 @@ import type { ReadTransaction } from '../store/types.ts';
 import { isLeaving, isMountedAnywhere } from './location.ts';
 
 /**
- * What the volumes of a task mean for its node: `leave`: one moves to another node, and the task must stop first; `hold`: it
- * has data here, which is copied before the task leaves a drained node.
+ * How a task's volumes affect its placement. `leave`: one is moving to another node, and the task must stop first.
+ * `hold`: it has data here, which is copied before the task leaves a drained node.
  */
 export type VolumeVerdict = 'leave' | 'hold' | undefined;
 

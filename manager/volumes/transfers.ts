@@ -1,4 +1,4 @@
-/** Copies of volumes between nodes, as a port of the mover, and its implementation with requests to the agents. */
+/** The volume mover's interface for copying volumes between nodes, and its implementation using agent requests. */
 import { ClusterError, newId, withDeadline } from '#lib';
 import type { Clock, Ms, Random } from '#lib';
 import {
@@ -19,13 +19,13 @@ import type { BackupTransfers } from './volume-backups.ts';
 export interface VolumeTransfer {
   readonly volumeId: string;
   readonly fromNodeId: string;
-  /** The volume's present epoch; the copy gets the next one. */
+  /** The volume's current epoch; the copy gets the next one. */
   readonly epoch: number;
   readonly toNodeId: string;
   readonly mode: VolumeSendMode;
 }
 
-/** Can be repeated after any error. */
+/** Every operation can be retried after any error. */
 export interface VolumeTransfers {
   /** The number of bytes, once they are durable. */
   copy(transfer: VolumeTransfer, signal: AbortSignal): Promise<number>;
@@ -39,14 +39,14 @@ export interface ImageToPull {
   readonly auth: RegistryAuth | undefined;
 }
 
-/** A node that accepts no data for this long is given up. Generous: it may write out its cache. */
+/** A transfer fails if the node accepts no data for this long. Generous: the node may be flushing its cache. */
 const stallDeadlineMs: Ms = 300_000;
 const removeDeadlineMs: Ms = 600_000;
 
 export interface StreamRelay {
-  /** host:port of the manager that passes the bytes on. */
+  /** host:port of the manager that relays the data. */
   readonly address: () => string;
-  /** Cryptographic, for the ids of streams. */
+  /** Cryptographically secure, for stream ids. */
   readonly random: Random;
 }
 
@@ -210,7 +210,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     signal.throwIfAborted();
   }
 
-  /** The node reads an archive from the store of the request. Resolves when the data is durable. */
+  /** The node reads an archive from the object store named in the request. Resolves when the data is durable. */
   async download(
     nodeId: string,
     receiveVolume: WorkReceiveVolume,

@@ -10,7 +10,7 @@ import { backupKey, objectStoreOf, parseStoreUrl } from './object-store.ts';
 
 /** Pause after a failed backup, unless the schedule is shorter. */
 const retryMs: Ms = 300_000;
-/** Backups at the same time. */
+/** Maximum concurrent backups. */
 const jobsMax = 4;
 
 export interface BackupTransfers {
@@ -102,10 +102,10 @@ export class VolumeBackups implements LeaderLoop {
       done = { error: messageOf(error) };
       this.#done.inc({ outcome: 'failed' });
       if (!this.#abort.signal.aborted)
-        log.error('backup of a volume failed', { volume: name, err: messageOf(error) });
+        log.error('volume backup failed', { volume: name, err: messageOf(error) });
     }
     try {
-      // A new leader begins the backup again.
+      // The new leader restarts the backup.
       if (this.#abort.signal.aborted) return;
       await store.update((tx) => {
         const present = tx.get('volume', volume.id);

@@ -24,12 +24,12 @@ import type { VolumeStep } from './plan-volume.ts';
 import type { VolumeTransfers } from './transfers.ts';
 import { imagesOf, isWaiting, meetingNode, needsOtherNode, usersOf } from './volume-users.ts';
 
-/** Volumes copied or deleted at the same time. */
+/** Maximum volumes copied or deleted concurrently. */
 const jobsMax = 8;
 /** Unfinished moves are checked again after this, even without an event. */
 const recheckMs: Ms = 5_000;
 const retryMs: Ms = 2_000;
-/** Copies ahead are repeated until one takes less than this: about as long as tasks will be stopped. */
+/** AHEAD copies are repeated until one takes less than this, which is roughly how long the tasks will be down. */
 const shortCopyMs: Ms = 3_000;
 const copiesAheadMax = 5;
 const pullDeadlineMs: Ms = 600_000;
@@ -77,7 +77,7 @@ export class VolumeMover implements LeaderLoop {
     this.#watch = store.watch((commit) => this.#onCommit(commit), { name: 'volume mover' });
     const pacer = new Pacer(clock, { itemsMax: 2_000, bytesMax: Infinity });
     for (const task of image.list('task')) {
-      // Tasks that have changed since are left out when they are looked up.
+      // Tasks that have changed in the meantime are skipped when they are looked up.
       this.#note(task);
       if (pacer.shouldYield()) await pacer.yield(this.#abort.signal);
     }
@@ -169,7 +169,7 @@ export class VolumeMover implements LeaderLoop {
         acceptsEmptyVolume(image.get('service', task.serviceId)),
       ),
     };
-    // Searching a node reads the whole cluster: only when the plan asks for it.
+    // Searching for a target node reads the whole cluster: only when the plan asks for it.
     let isAsked = false;
     const first = planVolume(volume, {
       ...facts,
@@ -243,7 +243,7 @@ export class VolumeMover implements LeaderLoop {
     const isAhead = move.phase === VolumeMovePhase.AHEAD;
     const mode = isAhead ? VolumeSendMode.AHEAD : VolumeSendMode.FINAL;
     const transfer = { volumeId, fromNodeId, epoch, toNodeId: move.nodeId, mode };
-    // Otherwise the tasks would wait for them after they have stopped.
+    // Pulls images now; otherwise the pull would add to the tasks' downtime.
     const pulled = isAhead ? this.#pullImages(volume, move.nodeId, signal) : undefined;
     let bytes = 0;
     for (let count = 1; ; count++) {
@@ -266,14 +266,14 @@ export class VolumeMover implements LeaderLoop {
     log.info('volume moved', { volume: volume.spec?.name, from: fromNodeId, to: move.nodeId });
   }
 
-  /** If that fails, the next task pulls them itself, or says why it cannot. */
+  /** Best effort: if pulling fails, the next task pulls the images itself, or reports why it cannot. */
   async #pullImages(volume: Volume, nodeId: string, signal: AbortSignal): Promise<void> {
     const { store, transfers, clock, log } = this.#options;
     const images = store.view((tx) => usersOf(tx, volume)).flatMap(imagesOf);
     const pulls = images.map((image) => transfers.pull(nodeId, image, signal));
     const all = withDeadline(clock, pullDeadlineMs, 'pulling images', Promise.all(pulls));
     await all.catch((error: unknown) =>
-      log.info('images are not pulled ahead', { nodeId, err: messageOf(error) }),
+      log.info('pre-pulling images failed', { nodeId, err: messageOf(error) }),
     );
   }
 
@@ -289,7 +289,7 @@ export class VolumeMover implements LeaderLoop {
     });
   }
 
-  /** Shown to users while the move is repeated. */
+  /** Shown to users while the move is retried. */
   async #noteError({ id, move }: Volume, error: string): Promise<void> {
     const { store, log } = this.#options;
     try {
@@ -300,14 +300,14 @@ export class VolumeMover implements LeaderLoop {
           tx.update('volume', { ...present, move: { ...present.move, error } });
       });
     } catch (failure) {
-      // Only informative: the copy is repeated anyway.
+      // Informational only: the copy is retried anyway.
       if (!hasCode(failure, 'NOT_LEADER'))
-        log.warn('recording the error of a volume failed', { volumeId: id, err: failure });
+        log.warn('recording a volume error failed', { volumeId: id, err: failure });
     }
   }
 }
 
-/** Equal for two steps that do the same. */
+/** Equal for two steps that do the same work. */
 function keyOf({ epoch, move }: Volume, step: VolumeStep): string {
   if (step.kind === 'copy') return `copy/${epoch}/${move?.nodeId}/${step.phase}`;
   return step.kind === 'remove' ? `remove/${step.copy.nodeId}/${step.copy.epoch}` : step.kind;

@@ -17,7 +17,7 @@ export function usersOf(tx: ReadTransaction, { id, nodeId }: Volume): readonly T
   );
 }
 
-/** Other volumes of the task, with their present or future nodes. */
+/** The task's other volumes that are already on a node. */
 function companions(tx: ReadTransaction, task: Task, volume: Volume): readonly Volume[] {
   return clusterVolumesOf(task)
     .map((name) => tx.byName('volume', name))
@@ -25,7 +25,7 @@ function companions(tx: ReadTransaction, task: Task, volume: Volume): readonly V
     .filter(({ id, nodeId }) => id !== volume.id && nodeId !== '');
 }
 
-/** The node that all volumes of the task must share: that of the one with the lowest id. */
+/** The node that all volumes of the task must share: the node of the volume with the lowest id. */
 export function meetingNode(tx: ReadTransaction, task: Task, volume: Volume): string | undefined {
   const [first] = companions(tx, task, volume).toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return first === undefined || first.id > volume.id

@@ -21,7 +21,7 @@ test('a volume without data or policy has no backups', (t) => {
   t.is(backupDueMs(volume), 0);
 });
 
-test('backups are made at once, on schedule, and earlier after a failure; a new leader continues', async (t) => {
+test('backups run immediately, on schedule, and earlier after a failure; a new leader continues', async (t) => {
   const clock = new VirtualClock();
   const { store } = makeTestStore({ clock });
   const made: number[] = [];

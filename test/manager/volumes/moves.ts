@@ -48,7 +48,7 @@ test('a copy that fails while nothing can be written is tried again', async (t) 
   t.deepEqual(sim.faults, []);
 });
 
-test('the task of a lost node waits for it', async (t) => {
+test('a task on a lost node waits for the node to return', async (t) => {
   const sim = new VolumeWorld(2);
   await sim.start(3);
   await writeFor(sim, 1);
@@ -61,7 +61,7 @@ test('the task of a lost node waits for it', async (t) => {
   t.is(sim.nodeId, before);
 });
 
-test('with --on-volume-loss empty it starts elsewhere after a minute', async (t) => {
+test('with --on-volume-loss empty the task starts elsewhere after a minute', async (t) => {
   const sim = new VolumeWorld(3);
   await sim.start(3, { volumeLoss: VolumeLossAction.EMPTY });
   await writeFor(sim, 1);

@@ -17,7 +17,7 @@ for (const [url, key] of keys)
     t.is(backupKey(parseStoreUrl(url), 'db', atMs), key);
   });
 
-test('wrong URLs of stores are refused', (t) => {
+test('invalid store URLs are rejected', (t) => {
   for (const url of ['s3://', 's3://Backups', 's3://a b/c', 's3://backups/../x', 'http://x/y'])
     t.throws(() => parseStoreUrl(url), { message: /use s3:\/\/BUCKET\/FOLDER/ }, url);
   t.throws(() => archiveKey(parseStoreUrl('s3://backups/shop')), { message: /names no archive/ });
@@ -33,7 +33,7 @@ const contents: readonly (readonly [string, RegExp | string])[] = [
     'aws_access_key_id=A\naws_secret_access_key=S\nendpoint_url=http://minio.lan:9000/s3',
     'http://minio.lan:9000/s3 us-east-1',
   ],
-  ['aws_access_key_id=A', /^secret vault has no credentials: it needs lines as/],
+  ['aws_access_key_id=A', /^secret vault has no credentials: it needs the lines of/],
   ['{"json": true}', /^secret vault has no credentials/],
   [
     'aws_access_key_id=A\naws_secret_access_key=S\nendpoint_url=ftp://x',
