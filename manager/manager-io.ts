@@ -48,7 +48,7 @@ export interface NodeManagerOptions extends Omit<ManagerOptions, FromMachine> {
   readonly etcd?: EtcdSettings | undefined;
   /** Default: all loops of a leader. */
   readonly loops?: ManagerOptions['loops'];
-  /** Default: ends the process with an uncaught error; after a restart it recovers from its disk. */
+  /** Default: exits the process with an uncaught error; after a restart it recovers from its disk. */
   readonly onFailed?: (error: ClusterError) => void;
   /** Called instead of `onFailed` if a restart does not help: a newer version has written the state, or the log is damaged. */
   readonly onUnusable?: (error: ClusterError) => void;

@@ -49,7 +49,7 @@ export interface ManagerOptions extends Omit<LoopDependencies, 'store'> {
   /** Where the managers store the state, sent to joining nodes; default "raft". */
   readonly storeName?: string;
   readonly packBackup: PackBackup;
-  /** The highest cluster version that this manager reports to know; default: that of the program. */
+  /** The highest cluster version that this manager reports as supported; default: this build's. */
   readonly storeVersion?: number;
   /** Further loops to run on the leader, besides the dispatcher and the role manager. */
   readonly loops: (dependencies: LoopDependencies) => LoopFactories;

@@ -37,7 +37,7 @@ import type { ManagerOptions, ManagerTransport } from './manager-options.ts';
 /** How long a joining member waits to become a voter; promotion continues in the background afterwards. */
 const voterWaitMs: Ms = 15_000;
 const leaveRetryMs: Ms = 200;
-const foundedPollMs: Ms = 10;
+const bootstrapPollMs: Ms = 10;
 
 /**
  * One manager: the store, its replication and, while it is the leader, the leader's loops. The handlers
@@ -103,7 +103,7 @@ export class Manager {
       store: this.store,
       replicator: this.#replicator,
       prepare: async () => {
-        await this.#found();
+        await this.#bootstrap();
         await this.#forcing.demoteLost();
       },
       loops: this.#loops(images, work, reportedImages),
@@ -174,7 +174,7 @@ export class Manager {
     return this.#forcing.found;
   }
 
-  /** Removes this manager from the Raft group, retrying until the signal. Does nothing on the last manager. */
+  /** Removes this manager from the Raft group, retrying until `signal` aborts. Does nothing on the last manager. */
   async leaveMembership(signal: AbortSignal): Promise<void> {
     const { client, clock, address } = this.#options;
     const isForced = this.whyNotLeave() !== undefined;
@@ -217,7 +217,7 @@ export class Manager {
     this.#following = followSnapshotInterval(this.store, this.#replicator);
     this.#leadership.start();
     if (record.forced !== undefined) await this.#forcing.untilDone(this.#stopping.signal);
-    else if (first !== undefined) await this.#untilFounded();
+    else if (first !== undefined) await this.#untilBootstrapped();
     else if (!this.#replicator.hasMembership()) await this.#join(record);
     const { diskUsage } = this.#options;
     if (diskUsage !== undefined)
@@ -334,13 +334,13 @@ export class Manager {
   async #renameSelf(): Promise<void> {
     const { nodeId, address, clock } = this.#options;
     const { signal } = this.#stopping;
-    while (!this.isLeader()) await sleep(clock, foundedPollMs, signal);
+    while (!this.isLeader()) await sleep(clock, bootstrapPollMs, signal);
     await this.store.readBarrier(signal);
     await this.#membership.rename({ nodeId, address }, this.#replicator.status().raftId);
   }
 
   /** Creates the initial objects of a new cluster if they are missing. */
-  async #found(): Promise<void> {
+  async #bootstrap(): Promise<void> {
     const { first, clusterId } = this.#options;
     const exists = this.store.view((tx) => tx.get('cluster', clusterId) !== undefined);
     if (first === undefined || exists) return;
@@ -352,11 +352,11 @@ export class Manager {
   }
 
   /** Waits until the store has the cluster object, created now or in an earlier term. */
-  async #untilFounded(): Promise<void> {
+  async #untilBootstrapped(): Promise<void> {
     const { clock, clusterId } = this.#options;
     const { signal } = this.#stopping;
     while (this.store.view((tx) => tx.get('cluster', clusterId)) === undefined) {
-      await sleep(clock, foundedPollMs, signal);
+      await sleep(clock, bootstrapPollMs, signal);
     }
   }
 }

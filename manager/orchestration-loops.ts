@@ -18,11 +18,11 @@ import { StackLoop } from './stacks/index.ts';
 export function orchestrationLoops(
   dependencies: LoopDependencies,
 ): Readonly<Record<string, () => LeaderLoop>> {
-  let madeCount = 0;
+  let createdCount = 0;
   const make = (name: string): LoopDependencies => ({
     ...dependencies,
     // A different sequence in every term, so that ids are not repeated.
-    random: dependencies.random.fork(`${name} ${++madeCount}`),
+    random: dependencies.random.fork(`${name} ${++createdCount}`),
     log: dependencies.log.child({ loop: name }),
   });
   return {

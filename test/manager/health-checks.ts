@@ -59,13 +59,13 @@ const refused: readonly (readonly [string, Partial<HealthCheck>, RegExp])[] = [
   ],
 ];
 for (const [title, check, message] of refused)
-  test(`refused: ${title}`, async (t) => {
+  test(`rejected: ${title}`, async (t) => {
     const { control } = await makeTestControl();
     const spec = withContainer({ health: HealthCheck.create(check) });
     t.regex(await refusal(control.createService({ spec }, aCall())), message);
   });
 
-test('refused: a readiness check without a test', async (t) => {
+test('rejected: a readiness check without a test', async (t) => {
   const { control } = await makeTestControl();
   const spec = withContainer({ readiness: HealthCheck.create({ intervalMs: 1_000 }) });
   t.regex(await refusal(control.createService({ spec }, aCall())), /has no test: add --ready-cmd/);
@@ -120,7 +120,7 @@ test('the output of a check is stored without control characters', (t) => {
   t.is(status?.containers[0]?.health?.failures[0]?.output, 'bad [31m worse');
 });
 
-test('why says that a task waits for a health check, or is unhealthy, with earlier failures', (t) => {
+test('tsctl why reports that a task is waiting for a health check, or is unhealthy, with earlier failures', (t) => {
   const snapshot = {
     nowMs: 0,
     node: () => undefined,
