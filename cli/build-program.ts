@@ -50,7 +50,7 @@ export function findCommand(args: readonly string[]): LeafCommand | undefined {
   return second !== undefined && !isGroup(second) ? second : undefined;
 }
 
-/** Omits the flags of an unknown command, so that the error is about the command. */
+/** Drops the flags after an unknown command, so that the error is about the command. */
 export function withoutUnknownFlags(args: readonly string[]): string[] {
   const words = commandWords(args);
   const group = find(commandTree, words[0]);
@@ -66,7 +66,7 @@ function addGroup(
   group: CommandGroup,
   printer: Printer,
 ): Map<CommandNode, Command> {
-  const command = settle(parent.command(group.name).summary(group.summary), printer);
+  const command = configureCommon(parent.command(group.name).summary(group.summary), printer);
   command.description(group.summary).allowExcessArguments(true);
   const made = new Map<CommandNode, Command>([[group, command]]);
   for (const leaf of group.commands) made.set(leaf, addLeaf(command, leaf, printer));
@@ -79,14 +79,14 @@ function addGroup(
 }
 
 function addLeaf(parent: Command, leaf: LeafCommand, printer: Printer): Command {
-  const command = settle(parent.command(leaf.name).summary(leaf.summary), printer);
+  const command = configureCommon(parent.command(leaf.name).summary(leaf.summary), printer);
   command.description(leaf.summary).allowExcessArguments(false);
   command.aliases(aliasesOf(leaf));
   return command;
 }
 
 /** Commander must not exit the process, and its messages are printed by `runProgram`. */
-function settle(command: Command, printer: Printer): Command {
+function configureCommon(command: Command, printer: Printer): Command {
   return command
     .exitOverride()
     .configureOutput({ writeOut: (text) => printer.out(text), writeErr: () => undefined })
@@ -98,13 +98,13 @@ function settle(command: Command, printer: Printer): Command {
 function unknownCommand(parent: Command, word: string): string {
   const path = fullName(parent);
   const known = dockerAdvice([...path.split(' ').slice(1), ...parent.args]);
-  if (known !== undefined) return `error: '${word}' is not a command of ${path}: ${known}`;
+  if (known !== undefined) return `error: '${word}' is not a ${path} command: ${known}`;
   const near = nearest(
     word,
     parent.commands.map((command) => command.name()),
   );
   const advice = near === undefined ? `see '${path} --help'` : `did you mean '${path} ${near}'?`;
-  return `error: '${word}' is not a command of ${path}: ${advice}`;
+  return `error: '${word}' is not a ${path} command: ${advice}`;
 }
 
 /** The whole program; only the commands in `chosen` have their flags and actions. */
@@ -113,7 +113,7 @@ export async function buildProgram(
   chosen: readonly LeafCommand[],
   printer: Printer,
 ): Promise<{ readonly program: Command; readonly made: ReadonlyMap<CommandNode, Command> }> {
-  const program = settle(new Command('tsctl'), printer);
+  const program = configureCommon(new Command('tsctl'), printer);
   program.description('Run and manage services on a cluster of hosts.').enablePositionalOptions();
   program.allowExcessArguments(true);
   readGlobals(program);

@@ -32,7 +32,7 @@ export interface Cli {
    * input.
    */
   readSecret(prompt: string): Promise<string>;
-  /** For programs in tasks. */
+  /** Standard streams, for attaching to a program in a task. */
   streams(): Promise<StandardStreams>;
   /** Connects to the daemon that the global options and contexts select. Later calls return the same connection. */
   connect(): Promise<Connection>;
@@ -47,7 +47,7 @@ export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** Several mistakes, as in a file; each is printed on a line of its own. */
+/** Several errors, e.g. from one file; each is printed on its own line. */
 export class UsageErrors extends UsageError {
   readonly lines: readonly string[];
 

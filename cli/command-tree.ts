@@ -12,7 +12,7 @@ const leaf = (
 ): LeafCommand => (alias === undefined ? { name, summary, load } : { name, summary, load, alias });
 
 const clusterCommands: readonly LeafCommand[] = [
-  leaf('status', 'Show the state of the managers', () => import('./commands/cluster-status.ts')),
+  leaf('status', 'Show the status of the managers', () => import('./commands/cluster-status.ts')),
   leaf('update', 'Update the cluster settings', () => import('./commands/cluster-update.ts')),
   leaf('backup', 'Back up the cluster state', () => import('./commands/cluster-backup.ts')),
   leaf(
@@ -97,7 +97,7 @@ const serviceCommands: readonly LeafCommand[] = [
     'Revert a service to its previous spec',
     () => import('./commands/service-rollback.ts'),
   ),
-  leaf('trigger', 'Run a job at once', () => import('./commands/service-trigger.ts')),
+  leaf('trigger', 'Run a job now', () => import('./commands/service-trigger.ts')),
   leaf(
     'suspend',
     'Suspend the schedule of one or more jobs',
@@ -110,7 +110,7 @@ const serviceCommands: readonly LeafCommand[] = [
   ),
   leaf(
     'promote',
-    'Continue an update that waits with its canary tasks',
+    'Promote a canary update to all tasks',
     () => import('./commands/service-promote.ts'),
   ),
   leaf('history', 'List the revisions of a service', () => import('./commands/service-history.ts')),
@@ -136,13 +136,13 @@ const stackCommands: readonly LeafCommand[] = [
   leaf('logs', 'Fetch the logs of a stack', () => import('./commands/stack-logs.ts')),
   leaf(
     'config',
-    'Check Compose files and show the result',
+    'Validate Compose files and print the merged result',
     () => import('./commands/stack-config.ts'),
   ),
   leaf('history', 'List the deployments of a stack', () => import('./commands/stack-history.ts')),
   leaf(
     'diff',
-    'Show the changes between deployments of a stack, or to Compose files',
+    'Compare a deployment with another one or with Compose files',
     () => import('./commands/stack-diff.ts'),
   ),
   leaf(
@@ -170,12 +170,8 @@ const networkCommands: readonly LeafCommand[] = [
 const imageCommands: readonly LeafCommand[] = [
   leaf('load', 'Load images from an archive onto nodes', () => import('./commands/image-load.ts')),
   leaf('pull', 'Pull an image onto nodes', () => import('./commands/image-pull.ts')),
-  leaf(
-    'push',
-    'Send an image of this machine into the cluster',
-    () => import('./commands/image-push.ts'),
-  ),
-  leaf('ls', 'List the images on nodes', () => import('./commands/image-ls.ts'), 'list'),
+  leaf('push', 'Push a local image to the cluster', () => import('./commands/image-push.ts')),
+  leaf('ls', 'List images on nodes', () => import('./commands/image-ls.ts'), 'list'),
   leaf(
     'rm',
     'Remove one or more images from nodes',
@@ -204,8 +200,8 @@ const volumeCommands: readonly LeafCommand[] = [
     () => import('./commands/volume-inspect.ts'),
   ),
   leaf('move', 'Move a volume to another node', () => import('./commands/volume-move.ts')),
-  leaf('backup', 'Back up the data of a volume', () => import('./commands/volume-backup.ts')),
-  leaf('restore', 'Restore the data of a volume', () => import('./commands/volume-restore.ts')),
+  leaf('backup', 'Back up a volume', () => import('./commands/volume-backup.ts')),
+  leaf('restore', 'Restore a volume from a backup', () => import('./commands/volume-restore.ts')),
   leaf('rm', 'Remove one or more volumes', () => import('./commands/volume-rm.ts'), 'remove'),
   leaf('prune', 'Remove unused volumes', () => import('./commands/volume-prune.ts')),
 ];
@@ -236,7 +232,7 @@ const labCommands: readonly LeafCommand[] = [
 ];
 
 const doctorCommands: readonly LeafCommand[] = [
-  leaf('network', 'Diagnose the cluster networks', () => import('./commands/doctor-network.ts')),
+  leaf('network', 'Diagnose cluster networking', () => import('./commands/doctor-network.ts')),
 ];
 
 /** Secrets and configs have the same commands. */
@@ -269,7 +265,11 @@ function fileCommands(kind: FileKind): readonly LeafCommand[] {
 const chartCommands: readonly LeafCommand[] = [
   leaf('install', 'Install a chart as a new release', () => import('./commands/chart-install.ts')),
   leaf('upgrade', 'Upgrade a release', () => import('./commands/chart-upgrade.ts')),
-  leaf('rollback', 'Restore an earlier revision', () => import('./commands/chart-rollback.ts')),
+  leaf(
+    'rollback',
+    'Roll back a release to an earlier revision',
+    () => import('./commands/chart-rollback.ts'),
+  ),
   leaf(
     'uninstall',
     'Remove one or more releases',
@@ -279,18 +279,22 @@ const chartCommands: readonly LeafCommand[] = [
   leaf('ls', 'List releases', () => import('./commands/chart-ls.ts'), 'list'),
   leaf('history', 'List the revisions of a release', () => import('./commands/chart-history.ts')),
   leaf('test', 'Run the tests of a release', () => import('./commands/chart-test.ts')),
-  leaf('template', 'Print what a chart renders', () => import('./commands/chart-template.ts')),
+  leaf('template', 'Render chart templates locally', () => import('./commands/chart-template.ts')),
   leaf('lint', 'Check charts for errors', () => import('./commands/chart-lint.ts')),
-  leaf('package', 'Pack a chart into an archive', () => import('./commands/chart-package.ts')),
-  leaf('push', 'Upload a chart to a registry', () => import('./commands/chart-push.ts')),
-  leaf('pull', 'Download a chart from a registry', () => import('./commands/chart-pull.ts')),
+  leaf('package', 'Package a chart into an archive', () => import('./commands/chart-package.ts')),
+  leaf('push', 'Push a chart to a registry', () => import('./commands/chart-push.ts')),
+  leaf('pull', 'Pull a chart from a registry', () => import('./commands/chart-pull.ts')),
 ];
 
 /** The sections of `tsctl --help`. */
 export const commandSections: Readonly<Record<string, readonly CommandNode[]>> = {
   'Common Commands:': [
-    leaf('apply', 'Make the changes of a plan', () => import('./commands/apply.ts')),
-    leaf('cp', 'Copy files between a task and this machine', () => import('./commands/cp.ts')),
+    leaf('apply', 'Apply a saved plan', () => import('./commands/apply.ts')),
+    leaf(
+      'cp',
+      'Copy files between a task and the local filesystem',
+      () => import('./commands/cp.ts'),
+    ),
     {
       ...leaf('exec', 'Run a command in a running task', () => import('./commands/exec.ts')),
       passesThrough: true,
@@ -329,18 +333,14 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     { name: 'stack', summary: 'Manage stacks', commands: stackCommands },
     {
       name: 'swarm',
-      summary: "Manage the cluster with docker's commands",
+      summary: "Manage the cluster with 'docker swarm' commands",
       commands: swarmCommands,
     },
     { name: 'volume', summary: 'Manage volumes', commands: volumeCommands },
   ],
   'Troubleshooting Commands:': [
     { name: 'doctor', summary: 'Diagnose problems', commands: doctorCommands },
-    leaf(
-      'events',
-      'Get events from the cluster as they happen',
-      () => import('./commands/events.ts'),
-    ),
+    leaf('events', 'Get real-time events from the cluster', () => import('./commands/events.ts')),
     leaf(
       'simulate',
       'Preview a change without applying it',
@@ -361,7 +361,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     ),
     leaf(
       'info',
-      'Show information on the daemon and its cluster',
+      'Show information about the daemon and its cluster',
       () => import('./commands/info.ts'),
     ),
     leaf('version', 'Show version information', () => import('./commands/version.ts')),

@@ -1,4 +1,4 @@
-/** Commands of docker that `tsctl` has under another name, or not at all: what to use instead. */
+/** What to use instead of docker commands that `tsctl` lacks or names differently. */
 
 const tasks = "use 'tsctl service ps SERVICE', or 'tsctl node ps NODE'";
 const logs = "use 'tsctl service logs SERVICE'";
@@ -24,7 +24,7 @@ const containers: Readonly<Record<string, string>> = {
   top: processes,
 };
 
-/** By the words after `tsctl`. */
+/** Keyed by the words after `tsctl`. */
 const advice: Readonly<Record<string, string>> = {
   ...containers,
   ...Object.fromEntries(

@@ -8,15 +8,15 @@ export const exitError = 1;
 /** An invalid command line. */
 export const exitUsage = 2;
 
-/** Whether `error` only says that Ctrl-C has ended what the command was doing. */
+/** Whether `error` only reports that Ctrl-C interrupted the command. */
 function isInterruption(error: unknown, signal: AbortSignal | undefined): boolean {
   if (signal?.aborted !== true) return false;
   if (!(error instanceof ClusterError || error instanceof UsageError)) return true;
-  // As in "compose.yaml: SIGINT", and the "Cancelled on client" of calls.
+  // E.g. "compose.yaml: SIGINT", or gRPC's "Cancelled on client".
   return error.message.endsWith(messageOf(signal.reason)) || /^cancelled/i.test(error.message);
 }
 
-/** The lines to print for a thrown value, and the exit code. `name` and `signal`: those of the command. */
+/** The lines to print for a thrown value, and the exit code. `name` and `signal` are the command's. */
 export function describeFailure(
   error: unknown,
   name: string,
@@ -29,7 +29,7 @@ export function describeFailure(
   }
   if (error instanceof UsageError) return { lines: linesOf(error), code: exitUsage };
   if (error instanceof ClusterError) {
-    // Plans have another exit code for invalid files.
+    // Plans wrap usage errors in a ClusterError, so that an invalid file exits with 1 instead of 2.
     const { cause } = error;
     return { lines: linesOf(cause instanceof UsageErrors ? cause : error), code: exitError };
   }
@@ -41,8 +41,8 @@ const linesOf = (error: Error): readonly string[] =>
 
 const oneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, ' ');
 
-/** Their messages do not say what to do. */
-const helpless: ReadonlySet<string> = new Set([
+/** Commander errors whose messages do not say what to do. */
+const needsHelpHint: ReadonlySet<string> = new Set([
   'commander.excessArguments',
   'commander.missingArgument',
   'commander.missingMandatoryOptionValue',
@@ -50,10 +50,12 @@ const helpless: ReadonlySet<string> = new Set([
   'commander.unknownOption',
 ]);
 
-/** The message of commander without its prefix, with its suggestion on the same line. */
+/** Commander's message without its prefix, with its suggestion on the same line. */
 function usageText(error: CommanderError, name: string): string {
   const [first = '', ...rest] = error.message.replace(/^error: /, '').split('\n');
   const suggestion = /\(Did you mean (.*)\?\)/.exec(rest.join(' '))?.[1];
   if (suggestion !== undefined) return `${first}: did you mean ${suggestion}?`;
-  return helpless.has(error.code) ? `${first.replace(/\.$/, '')}: see '${name} --help'` : first;
+  return needsHelpHint.has(error.code)
+    ? `${first.replace(/\.$/, '')}: see '${name} --help'`
+    : first;
 }

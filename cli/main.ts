@@ -67,7 +67,7 @@ for (const stream of [process.stdout, process.stderr])
     throw error;
   });
 
-// The first Ctrl-C aborts the command, the second one exits at once.
+// The first Ctrl-C aborts the command, the second one exits immediately.
 for (const name of ['SIGINT', 'SIGTERM'] as const)
   process.on(name, () => {
     if (interrupt.signal.aborted) process.exit(130);

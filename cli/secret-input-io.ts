@@ -14,7 +14,7 @@ function fromTerminal(prompt: string): Promise<string> {
   // Discards what readline echoes.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: process.stdin, output: nowhere, terminal: true });
-  // Only now, with echo off: early input must not be shown either.
+  // Prompt only after echo is off, so that input typed right away is not shown.
   process.stderr.write(prompt);
   return new Promise((resolve, reject) => {
     lines.once('line', (line) => {

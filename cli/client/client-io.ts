@@ -51,16 +51,16 @@ function readPem(path: string): { readonly path: string; readonly bytes: Buffer 
   }
 }
 
-/** Replaces errors of the transport (not of the daemon) by those that say what to check. */
+/** Rewrites transport errors (not the daemon's own) so that they say what to check. */
 export function explain(target: Target, thrown: unknown): ClusterError {
   const error = fromStatus(thrown);
   if (isAnswer(error)) return error;
   const from = target.context === undefined ? '' : ` (context ${target.context})`;
   const daemon = `tesserad at ${shownHost(target)}${from}`;
-  const advice = 'check the current state before you repeat a change';
+  const advice = 'check the current state before retrying a change';
   const text = error.message;
   if (error.code === 'DEADLINE_EXCEEDED')
-    return new ClusterError(error.code, `no answer in time from ${daemon}: ${advice}`, {
+    return new ClusterError(error.code, `timed out waiting for ${daemon}: ${advice}`, {
       details: notReached,
       cause: error,
     });
@@ -68,7 +68,7 @@ export function explain(target: Target, thrown: unknown): ClusterError {
   if (text === 'Connection dropped')
     return new ClusterError(
       error.code,
-      `the connection to ${daemon} was lost before its answer: ${advice}`,
+      `the connection to ${daemon} was lost before it responded: ${advice}`,
       { details: notReached, cause: error },
     );
   const where = `cannot reach ${daemon}`;
@@ -91,7 +91,7 @@ export function explain(target: Target, thrown: unknown): ClusterError {
 /** Installed by the Debian package. */
 const unitFile = '/usr/lib/systemd/system/tesserad.service';
 
-/** `text`: the message of grpc-js. */
+/** `text`: the grpc-js error message. */
 export function adviceOn(target: Target, text: string, isService = existsSync(unitFile)): string {
   if (text.includes('EACCES')) return 'permission denied: run tsctl as root';
   if (isUnix(target.host)) {
@@ -111,7 +111,7 @@ export function adviceOn(target: Target, text: string, isService = existsSync(un
   return `check that it is running and that the address is correct (${lastError(text)})`;
 }
 
-/** The error of the socket, out of the longer message of grpc-js. */
+/** Extracts the socket error from the longer grpc-js message. */
 function lastError(text: string): string {
   return /Last error: (?:Error: )?(.*?)\.? Resolution note:/.exec(text)?.[1] ?? text;
 }

@@ -1,4 +1,4 @@
-/** The interface through which commands call a daemon. Tests replace it by a fake. */
+/** The interface through which commands call a daemon. Tests replace it with a fake. */
 import type { Method } from '#proto';
 
 /** The address of a daemon. */
@@ -31,7 +31,7 @@ export interface Connection {
     request?: Partial<Request>,
     limits?: CallLimits,
   ): Promise<Response>;
-  /** One request, a stream of responses. It ends with the server or `signal`; there is no deadline. */
+  /** One request, a stream of responses. Ends when the server closes it or `signal` aborts; no deadline. */
   stream<Request, Response>(
     method: Method<Request, Response, false, true>,
     request?: Partial<Request>,

@@ -91,7 +91,7 @@ export function contextStore(dir: string): ContextStore {
   };
 }
 
-/** Lists show a damaged file instead of failing. */
+/** For listings: a damaged context is shown as such instead of causing an error. */
 function readOr(path: string, name: string): Context {
   try {
     return readContext(path, name);

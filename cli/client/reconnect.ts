@@ -1,4 +1,4 @@
-/** Retry policy of streams that continue on another manager when theirs is lost. */
+/** Retry policy for streams that resume on another manager when their manager is lost. */
 import { ClusterError } from '#lib';
 
 /** Consecutive attempts before giving up. */
@@ -13,7 +13,7 @@ const transientCodes = new Set([
   'CANCELLED',
 ]);
 
-/** Details of errors of the connection to tesserad, as opposed to its answers. */
+/** Error details that mark a failed connection to tesserad, as opposed to an error that it returned. */
 export const notReached = { connection: 'failed' } as const;
 
 const isNotReached = ({ details }: ClusterError): boolean =>
@@ -25,6 +25,6 @@ export const isTransient = (error: unknown): boolean =>
 
 const lostCodes = new Set(['NO_LEADER', 'NOT_LEADER', 'OUTCOME_UNKNOWN', 'CANCELLED']);
 
-/** Whether a stream ended because the connection or the leader was lost, and not for a reason of its own. */
+/** Whether a stream ended because the connection or the leader was lost, rather than because the request failed. */
 export const isLost = (error: unknown): boolean =>
   error instanceof ClusterError && (lostCodes.has(error.code) || isNotReached(error));

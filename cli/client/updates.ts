@@ -26,7 +26,7 @@ export type ServiceChange = (
   spec: ServiceSpec,
 ) => ServiceSpec | 'rollback' | { readonly toRevision: number };
 
-/** The request for a change of the service as it is now. */
+/** Builds the update request from the service's current version. */
 export async function updateRequest(
   connection: Connection,
   ref: string,

@@ -20,12 +20,15 @@ export function addClusterFlags(command: Command): void {
   command
     .optionsGroup('Cluster:')
     .option('--autolock', 'require the unlock key when a manager restarts (default off)')
-    .option('--cert-expiry <duration>', 'validity period of node certificates (default 2160h)')
-    .option('--dispatcher-heartbeat <duration>', 'heartbeat interval of nodes (default 1s)')
-    .option('--snapshot-interval <n>', 'log entries between Raft snapshots (default 10000)')
+    .option('--cert-expiry <duration>', 'validity period for node certificates (default 2160h)')
+    .option('--dispatcher-heartbeat <duration>', 'node heartbeat period (default 1s)')
+    .option(
+      '--snapshot-interval <n>',
+      'number of log entries between Raft snapshots (default 10000)',
+    )
     .option(
       '--task-history-limit <n>',
-      'tasks kept per slot, including the current one; negative = unlimited (default 5)',
+      'number of tasks to keep per slot, including the current one; negative = unlimited (default 5)',
     );
   addImageFlags(command);
   addSchedulingFlags(command);
@@ -39,7 +42,7 @@ export function hasClusterFlags(flags: ClusterFlags): boolean {
   return given.some((flag) => flag !== undefined);
 }
 
-/** Applies the flags to `spec`. Usage errors name flag and value. */
+/** Applies the flags to `spec`. Usage errors name the flag and its value. */
 export function withClusterFlags(spec: ClusterSpec, flags: ClusterFlags): ClusterSpec {
   const { autolock, certExpiry, dispatcherHeartbeat, snapshotInterval, taskHistoryLimit } = flags;
   return {

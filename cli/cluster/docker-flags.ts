@@ -1,4 +1,4 @@
-/** Flags of docker's `swarm` commands that are not supported: an error or a warning says so, none is ignored silently. */
+/** Unsupported `docker swarm` flags. Each causes an error or a warning; none is ignored silently. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { UsageError } from '../cli.ts';
@@ -20,7 +20,7 @@ export function addExternalCaFlag(command: Command): void {
 /** `--max-snapshots`: accepted, with a warning. */
 export function addMaxSnapshotsFlag(command: Command, cli: Cli): void {
   const warn = (count: string): undefined => {
-    // The default of docker, and the behavior here.
+    // docker's default, which matches the behavior here.
     if (count === '0') return;
     cli.terminal.err(
       "warning: --max-snapshots has no effect: managers keep one snapshot; use 'tsctl cluster backup' to keep older states\n",

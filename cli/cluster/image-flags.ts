@@ -25,7 +25,7 @@ export function addImageFlags(command: Command): void {
 export const hasImageFlags = ({ imageDiskLimit, imageUnusedLimit }: ImageFlags): boolean =>
   imageDiskLimit !== undefined || imageUnusedLimit !== undefined;
 
-/** Usage errors name flag and value. */
+/** Usage errors name the flag and its value. */
 export function withImageFlags(
   present: ImageRetention | undefined,
   flags: ImageFlags,

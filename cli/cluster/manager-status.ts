@@ -27,7 +27,7 @@ export function quorumWords(status: GetClusterStatusResponse): string {
   ].join('\n');
 }
 
-/** The cluster version, and the managers that keep it low. */
+/** The cluster version, and the managers that hold it back. */
 function versionWords({ clusterVersion, managers }: GetClusterStatusResponse): string {
   const newest = Math.max(...managers.map((one) => one.storeVersion));
   if (newest <= clusterVersion) return String(clusterVersion);

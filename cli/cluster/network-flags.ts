@@ -33,7 +33,7 @@ export function hasNetworkFlags(flags: NetworkFlags): boolean {
   );
 }
 
-/** Applies the flags to `spec`. Usage errors name flag and value. */
+/** Applies the flags to `spec`. Usage errors name the flag and its value. */
 export function withNetworkFlags(spec: ClusterSpec, flags: NetworkFlags): ClusterSpec {
   if (!hasNetworkFlags(flags)) return spec;
   const { defaultAddrPool, defaultAddrPoolMaskLength, dataPathPort } = flags;

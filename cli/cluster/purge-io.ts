@@ -7,10 +7,10 @@ import type { InfoResponse } from '#proto';
 import { UsageError } from '../cli.ts';
 import type { Target } from '../client/connection.ts';
 
-/** Refuses before anything has changed if the daemon runs on another host or in a lab. */
+/** Throws, before anything is changed, if the daemon runs on another host or in a lab. */
 export function requireThisHost(target: Target, { host }: InfoResponse): void {
   if (!target.host.startsWith('unix://'))
-    throw new UsageError('--purge works on the host itself only: run the command there');
+    throw new UsageError('--purge only works on the host itself: run the command there');
   if (host === undefined)
     throw new ClusterError(
       'FAILED_PRECONDITION',
@@ -19,7 +19,7 @@ export function requireThisHost(target: Target, { host }: InfoResponse): void {
   if (host.networkNamespace !== readlinkSync('/proc/self/ns/net'))
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      "tesserad runs in another network namespace, for example in a lab: run the command there, as in 'tsctl lab exec host1 -- tsctl leave --purge'",
+      "tesserad runs in another network namespace, for example in a lab: run the command there, e.g. 'tsctl lab exec host1 -- tsctl leave --purge'",
     );
 }
 

@@ -12,17 +12,17 @@ import { truncated } from '../output/table.ts';
 import { listNodes } from '../client/lists.ts';
 
 const pollMs = 250;
-/** A root certificate that expires sooner should be rotated. */
+/** A root certificate that expires within this time should be rotated. */
 const warningMs = 180 * 24 * 3_600_000;
-/** Waiting ends after this time without a response. The rotation continues. */
+/** The command stops waiting after this long without a response. The rotation continues. */
 const responseTimeoutMs = 60_000;
-/** Blocking nodes that are listed by name. */
+/** Maximum number of blocking nodes to list by name. */
 const namedMax = 10;
 
 export interface RotationView {
-  /** Of the new root. */
+  /** Digest of the new root. */
   readonly digest: string;
-  /** Nodes that have a certificate of the new root. */
+  /** Number of nodes with a certificate issued by the new root. */
   readonly done: number;
   readonly nodes: number;
   /** Nodes that need attention; those that are renewing are not included. */
@@ -76,9 +76,9 @@ export async function readRotation(
   return { cluster, view: rotationView(cluster, await listNodes(connection, limits)) };
 }
 
-/** "2 out of 3 nodes have a certificate of the new root" */
+/** "2 out of 3 nodes have a certificate from the new root" */
 const progressText = ({ done, nodes }: RotationView): string =>
-  `${done} out of ${nodes} nodes have a certificate of the new root`;
+  `${done} out of ${nodes} nodes have a certificate from the new root`;
 
 /** For `info` and `cluster status`: a line of progress, and one for each blocking node. */
 export function rotationLines(view: RotationView): readonly string[] {
@@ -86,11 +86,11 @@ export function rotationLines(view: RotationView): readonly string[] {
 }
 
 /** A warning if the root certificate expires soon. */
-export function endingLines(cluster: Cluster | undefined, nowMs: number): readonly string[] {
+export function expiryLines(cluster: Cluster | undefined, nowMs: number): readonly string[] {
   const endMs = certificateEndMs(cluster?.rootCa?.certificatePem ?? new Uint8Array(0));
   if (endMs === undefined || endMs - nowMs > warningMs) return [];
   const end = new Date(endMs).toISOString().slice(0, 10);
-  return [`expires on ${end}, and all certificates with it: run 'tsctl swarm ca --rotate'`];
+  return [`expires on ${end}, which invalidates all certificates: run 'tsctl swarm ca --rotate'`];
 }
 
 function blockedLines({ blocked }: RotationView): readonly string[] {
@@ -134,7 +134,7 @@ export async function followRotation(
           throw new ClusterError('FAILED_PRECONDITION', 'another rotation has replaced this one');
         show(view);
       } catch (error) {
-        // Expected when the leader changes, and when connections with certificates of the old root are closed.
+        // Expected when the leader changes, and when connections with certificates from the old root are closed.
         const isOver = cli.clock.monotonic() - respondedAtMs > responseTimeoutMs;
         if (isOver || !isTransient(error)) throw error;
       }
@@ -168,7 +168,7 @@ function makeDisplay(cli: Cli): Show {
   return (view) => {
     const lines =
       view === undefined
-        ? ['all nodes have a certificate of the new root, and the old root is no longer trusted']
+        ? ['all nodes have a certificate from the new root, and the old root is no longer trusted']
         : [progressText(view), ...blockedLines(view)];
     if (terminal.isTty) {
       const shown = lines.map((line) => truncated(line, terminal.columns - 1));

@@ -16,7 +16,7 @@ export interface SchedulingFlags {
 const { EVEN: even, SPREAD: spread, BINPACK: binpack } = SchedulingStrategy;
 const strategyNames = { even, spread, binpack };
 const onOff = { on: true, off: false } as const;
-/** The limit of the API. */
+/** The API limit. */
 const weightMax = 100;
 
 export function addSchedulingFlags(command: Command): void {
@@ -25,7 +25,7 @@ export function addSchedulingFlags(command: Command): void {
     .option('--strategy <name>', 'scheduling strategy: even, spread or binpack (default even)')
     .option(
       '--score-weight <name=n>',
-      "weight of a scheduling score, 0 to 100 or 'default', as in resources=3 (repeatable)",
+      "weight of a scheduling score, 0 to 100 or 'default', e.g. resources=3 (repeatable)",
       collect,
     )
     .option('--auto-rebalance <on|off>', 'rebalance tasks when nodes become ready (default off)');
@@ -51,7 +51,7 @@ export function withSchedulingFlags(
   for (const text of scoreWeight) {
     const [name, value] = splitPair(text);
     if (name === '' || value === '')
-      throw new UsageError(`--score-weight '${text}': use NAME=N, as in resources=3`);
+      throw new UsageError(`--score-weight '${text}': use NAME=N, e.g. resources=3`);
     if (value === 'default') weights.delete(name);
     else weights.set(name, parseInteger(`--score-weight ${name}`, value, 0, weightMax));
   }

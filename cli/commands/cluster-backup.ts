@@ -10,7 +10,7 @@ import { addExamples } from '../flags/shared-flags.ts';
 import { humanBytes } from '../output/units.ts';
 
 const warning =
-  'It contains the private key of the cluster CA and registry passwords: store it as securely as a root password.';
+  'It contains the cluster CA private key and registry passwords: store it as securely as a root password.';
 
 export const command: CommandModule = {
   configure(command, cli) {
@@ -19,7 +19,7 @@ export const command: CommandModule = {
         'Write a consistent snapshot of the cluster state to a file. The cluster keeps running. The file ' +
           'is verified before it replaces an existing one, and only its owner can read it.\n\n' +
           `${warning} If the cluster uses --autolock, the backup is encrypted and can only be restored ` +
-          'with the unlock key that was valid when it was made.',
+          'with the unlock key that was valid when it was created.',
       )
       .argument('<FILE>', "file to write, or '-' for standard output")
       .option('--verify', 'verify an existing backup and show its contents; no daemon needed');

@@ -20,7 +20,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Tasks are moved a few at a time, within the disruption budgets of their services ' +
+        "Tasks are moved a few at a time, respecting each service's disruption budget " +
           '(--max-unavailable).',
       )
       .option('--plan', 'only show which tasks would be moved')
@@ -61,7 +61,7 @@ function planText({ moves, isWhole }: RebalanceResponse, isPlanOnly: boolean): s
   return `${head}\n\n${renderTable(['TASK', 'FROM', 'TO', 'REASON'], rows)}`;
 }
 
-/** Waits until the leader has completed the rebalancing. Ctrl-C only ends the waiting. */
+/** Waits until the leader has completed the rebalancing. Ctrl-C only stops the wait. */
 async function followed(
   cli: Cli,
   connection: Connection,

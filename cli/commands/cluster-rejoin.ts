@@ -8,7 +8,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command.description(
       "Run this on a manager if 'tsctl info' reports that its log is damaged. The damaged log is kept " +
-        'under another name, and the manager gets the state from the other managers, which need a quorum without it.',
+        'under another name, and the state is fetched from the other managers, which must have a quorum on their own.',
     );
     addExamples(command, ['tsctl cluster rejoin']);
     command.action(async () => {

@@ -13,8 +13,8 @@ import type { RotationView } from '../cluster/root-rotation.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command.description(
-      'The manager that answers queries each of the others, so the command also works without a ' +
-        'leader. The exit code is 1 if fewer managers than a quorum can be reached.',
+      'The manager you connect to queries the others directly, so this command works even without a ' +
+        'leader. Exits with 1 if a quorum of managers is not reachable.',
     );
     addFormatFlag(command, 'table, json, name');
     addExamples(command, [

@@ -24,7 +24,7 @@ export const command: CommandModule = {
       .option('--manager <host:port>', 'current address of a manager (repeatable)', collect);
     addExamples(command, [
       'tsctl cluster update-address --advertise-addr 192.168.1.20',
-      '# On a node that was offline when the address of a manager changed',
+      '# On a node that was offline when a manager changed its address',
       'tsctl cluster update-address --manager 192.168.1.20:7377',
     ]);
     command.action(async (options: Options) => {

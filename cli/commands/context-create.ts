@@ -18,11 +18,11 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<CONTEXT>', 'name of the new context')
-      .requiredOption('--host <host>', 'address of the daemon: unix:///PATH or HOST:PORT')
+      .requiredOption('--host <host>', 'daemon to connect to: unix:///PATH or HOST:PORT')
       .option('--description <text>', 'description of the context')
-      .option('--ca <file>', 'root CA certificate of the cluster, for HOST:PORT')
-      .option('--cert <file>', 'client certificate, issued to a manager')
-      .option('--key <file>', 'private key of the client certificate');
+      .option('--ca <file>', 'cluster root CA certificate (required for HOST:PORT)')
+      .option('--cert <file>', 'TLS client certificate, issued to a manager')
+      .option('--key <file>', 'TLS client private key');
     addExamples(command, [
       'tsctl context create prod --host 192.168.1.10:7377 \\',
       '  --ca ca.pem --cert node.pem --key key.pem',

@@ -19,14 +19,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "Copy files or folders, as 'docker cp' does. '-' reads or writes a tar archive. Files get the owner that copies them: " +
-          'root in a task.',
+        "Works like 'docker cp'. Use '-' to read a tar archive from standard input or write one to standard output. " +
+          'Files copied into a task are owned by root; files copied out are owned by the current user.',
       )
-      .argument('<FROM>', 'TASK:PATH, a local path, or -')
-      .argument('<TO>', 'TASK:PATH, a local path, or -')
-      .option('-a, --archive', 'keep user and group IDs')
-      .option('-L, --follow-link', 'copy the target of a symbolic link FROM')
-      .option('-c, --container <name>', 'container of the task (default: the first one)');
+      .argument('<FROM>', "source: TASK:PATH, a local path, or '-'")
+      .argument('<TO>', "destination: TASK:PATH, a local path, or '-'")
+      .option('-a, --archive', 'preserve user and group IDs')
+      .option('-L, --follow-link', 'if FROM is a symbolic link, copy its target')
+      .option(
+        '-c, --container <name>',
+        'container name (default: the first container in the task)',
+      );
     addExamples(command, [
       'tsctl cp web.1:/etc/nginx/nginx.conf .',
       'tsctl cp site/. web.1:/usr/share/nginx/html',
@@ -65,7 +68,7 @@ export const command: CommandModule = {
 interface LocalSide {
   readonly io: ExecIo;
   readonly finish: () => Promise<void>;
-  /** Releases what is held for the command, also after a failure. */
+  /** Releases the local files. Called even after a failure. */
   readonly close: () => Promise<void>;
 }
 

@@ -22,8 +22,8 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Every node checks its connections, MTU, data path, published ports and name resolution. The ' +
-          'exit code is 1 if there are problems.',
+        'Every node checks its connections, MTU, data path, published ports and name resolution. ' +
+          'Exits with 1 if it finds problems.',
       )
       .option('--network <network>', 'check only this network (repeatable)', collect)
       .option('--node <node>', 'run the checks only on this node (repeatable)', collect)

@@ -48,8 +48,11 @@ export const command: CommandModule = {
         'filter by type=, event=, service= or node= (repeatable)',
         collect,
       )
-      .option('--since <time>', 'show events since a time (2026-01-31T10:00:00) or duration (10m)')
-      .option('--until <time>', 'stop at a time or after a duration, like --since');
+      .option(
+        '--since <time>',
+        'show events since a timestamp (e.g. 2026-01-31T10:00:00) or relative time (e.g. 10m)',
+      )
+      .option('--until <time>', 'show events until a timestamp or relative time, like --since');
     addFormatFlag(command, 'text, json');
     addExamples(command, [
       'tsctl events',

@@ -22,18 +22,24 @@ interface Options {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Run a command in a running task. The exit code is that of the command.')
-      .argument('<SERVICE|TASK>', 'ID or name of a task (web.2), or a service: one of its tasks')
+      .description("Exits with the command's exit code.")
+      .argument(
+        '<SERVICE|TASK>',
+        'task name (e.g. web.2) or ID, or a service to use one of its tasks',
+      )
       .argument('<CMD...>', 'command and its arguments')
       .passThroughOptions()
       .option('-d, --detach', 'run the command in the background')
-      .option('-i, --interactive', 'pass on standard input')
+      .option('-i, --interactive', 'attach standard input')
       .option('-t, --tty', 'allocate a pseudo-TTY')
       .option('-u, --user <user>', 'user name or UID, optionally with a group: USER[:GROUP]')
       .option('-w, --workdir <dir>', 'working directory inside the container')
       .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
       .option('--env-file <file>', 'read environment variables from a file (repeatable)', collect)
-      .option('-c, --container <name>', 'container of the task (default: the first one)');
+      .option(
+        '-c, --container <name>',
+        'container name (default: the first container in the task)',
+      );
     addExamples(command, [
       'tsctl exec -it web sh',
       'tsctl exec -u postgres db.1 pg_dump shop > shop.sql',

@@ -20,10 +20,10 @@ const chunkBytes = 512 << 10;
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Load the images of an OCI or docker archive onto nodes without a registry.')
+      .description('Accepts OCI and docker archives. No registry is needed.')
       .argument('[FILE]', "archive (.tar or .tar.gz), or '-' for standard input (default -)")
       .option('-i, --input <file>', 'same as FILE')
-      .option('--name <image>', 'name for the image, if the archive contains only one')
+      .option('--name <image>', 'name to give the image (single-image archives only)')
       .option(
         '--node <node>',
         'load onto this node (repeatable; default: all ready nodes)',
@@ -56,7 +56,7 @@ export const command: CommandModule = {
 
 interface Archive {
   readonly name: string;
-  /** It can be read again. */
+  /** Whether it can be read again. */
   readonly isFile: boolean;
   open(): AsyncIterable<Buffer>;
 }
@@ -81,7 +81,7 @@ async function findArchive(path: string): Promise<Archive> {
       throw new ClusterError('INVALID_ARGUMENT', 'archive missing: specify a FILE, or use a pipe');
     let isRead = false;
     const open = (): AsyncIterable<Buffer> => {
-      // A file that the shell has opened can be opened again, unlike a pipe.
+      // A redirected file can be reopened, unlike a pipe.
       if (isRead) return createReadStream('/proc/self/fd/0', { highWaterMark: chunkBytes });
       isRead = true;
       return process.stdin;

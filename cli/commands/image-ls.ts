@@ -59,7 +59,7 @@ export const command: CommandModule = {
   },
 };
 
-/** "registry:5000/app" and "2" of "registry:5000/app:2". */
+/** "registry:5000/app" and "2" from "registry:5000/app:2". */
 function repositoryAndTag(name: string): readonly [repository: string, tag: string] {
   const [, repository = name, tag = '<none>'] =
     /^([^@]+?)(?::([^:/@]+))?(?:@.*)?$/.exec(name) ?? [];

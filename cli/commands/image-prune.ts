@@ -22,14 +22,14 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'An image is unused if no container, and neither the current nor the previous spec of any ' +
-          'service, refers to it. Images with a tag are kept unless --all is given.',
+        "An image is unused if it is not referenced by any container, or by any service's current or " +
+          'previous spec. Tagged images are kept unless --all is given.',
       )
-      .option('-a, --all', 'also remove unused images that have a tag')
+      .option('-a, --all', 'remove all unused images, not just untagged ones')
       .option('--dry-run', 'only print which images would be removed')
       .option(
         '--filter <until=time>',
-        'only remove images created and last used before a time (2026-01-31T12:00:00Z) or duration (24h)',
+        'only remove images created and last used before a timestamp (e.g. 2026-01-31T12:00:00Z) or relative time (e.g. 24h)',
         collect,
       )
       .option('-f, --force', 'accepted for compatibility: there is no confirmation prompt')
@@ -77,7 +77,7 @@ function readUntil(filters: readonly string[], clock: Clock): number {
   for (const filter of filters) {
     const [, value] = /^until=(.+)$/.exec(filter) ?? [];
     if (value === undefined)
-      throw new UsageError(`--filter '${filter}': use until=TIME, as in until=24h`);
+      throw new UsageError(`--filter '${filter}': use until=TIME, e.g. until=24h`);
     untilMs = Math.max(1, parseSince('--filter until', value, clock));
   }
   return untilMs;

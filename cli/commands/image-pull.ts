@@ -20,7 +20,7 @@ export const command: CommandModule = {
         'pull onto this node (repeatable; default: all ready nodes)',
         collect,
       )
-      .option('--with-registry-auth', 'send the registry credentials of this machine to the nodes')
+      .option('--with-registry-auth', 'send local registry credentials to the nodes')
       .option('-q, --quiet', 'suppress progress output');
     addExamples(command, [
       'tsctl image pull busybox:1.36',

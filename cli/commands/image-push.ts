@@ -13,12 +13,12 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Send an image of docker, podman or buildah on this machine into the cluster, without a registry. ' +
-          'Only layers that no node has are sent, and nodes take the image from each other.',
+        'The image is read from docker, podman or buildah on this machine. No registry is needed. ' +
+          'Only layers that are missing from the cluster are uploaded, and nodes fetch the image from each other.',
       )
-      .argument('[IMAGE]', 'image on this machine')
-      .option('-i, --input <file>', "push the images of an archive; '-' for standard input")
-      .option('--name <image>', 'name for the image of an archive that contains only one')
+      .argument('[IMAGE]', 'local image to push')
+      .option('-i, --input <file>', "push the images in an archive, or '-' for standard input")
+      .option('--name <image>', 'name to give the image (single-image archives only)')
       .option('-q, --quiet', 'suppress progress output');
     addExamples(command, [
       'tsctl image push web:1',
@@ -27,9 +27,9 @@ export const command: CommandModule = {
     command.action(async (image: string | undefined, options: Options) => {
       const { input, name = '', quiet: isQuiet = false } = options;
       if ((image === undefined) === (input === undefined))
-        throw new UsageError('name either an IMAGE or an archive with --input');
+        throw new UsageError('specify either an IMAGE or an archive with --input');
       if (input !== undefined) await pushArchiveFile(cli, input, name, { isQuiet });
-      else if (name !== '') throw new UsageError('--name needs --input');
+      else if (name !== '') throw new UsageError('--name requires --input');
       else await pushImage(cli, image ?? '', { isQuiet });
     });
   },

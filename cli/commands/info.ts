@@ -18,7 +18,7 @@ import type { Printable } from '../output/format.ts';
 import { listFormats } from '../output/list.ts';
 import { titleCase } from '../output/units.ts';
 import {
-  endingLines,
+  expiryLines,
   readRotation,
   rotationLines,
   withRotation,
@@ -55,7 +55,7 @@ interface ClusterInfo {
   readonly root?: readonly string[];
 }
 
-/** Settings of the cluster; empty unless this node is a manager and there is a leader. */
+/** Cluster settings; empty unless this node is a manager and there is a leader. */
 async function clusterOf(
   { clock }: Cli,
   connection: Connection,
@@ -65,10 +65,10 @@ async function clusterOf(
   try {
     const { cluster, view } = await readRotation(connection, { deadlineMs: clusterDeadlineMs });
     const scheduling = cluster?.spec?.scheduling ?? SchedulingSpec.create();
-    const root = view === undefined ? endingLines(cluster, clock.now()) : rotationLines(view);
+    const root = view === undefined ? expiryLines(cluster, clock.now()) : rotationLines(view);
     return { scheduling, rotation: view, root };
   } catch {
-    // The information on the daemon is still shown.
+    // The daemon's own information is still shown.
     return {};
   }
 }

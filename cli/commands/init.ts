@@ -86,7 +86,7 @@ export const command: CommandModule = {
   },
 };
 
-/** --force-new-cluster with another address also updates the address, as in docker. */
+/** --force-new-cluster with a different address also updates the address, as in docker. */
 async function moveTo(
   cli: Cli,
   connection: Connection,
@@ -106,7 +106,7 @@ async function withUnlockKey(cli: Cli, request: InitRequest): Promise<InitReques
   if (request.restorePath === '') return request;
   const backup = await checkBackup(request.restorePath).catch(() => undefined);
   if (backup === undefined || backup.header.encryptionSalt.length === 0) return request;
-  const key = await cli.readSecret('Please enter the unlock key of the backup: ');
+  const key = await cli.readSecret('Please enter the unlock key for the backup: ');
   return { ...request, restoreUnlockKey: key.trim() };
 }
 

@@ -13,9 +13,9 @@ interface Options {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<ROLE>', 'role of the nodes that join with the token: worker or manager')
+      .argument('<ROLE>', 'role of the joining nodes: worker or manager')
       .option('-q, --quiet', 'only print the token')
-      .option('--rotate', 'replace the token; the old one is no longer accepted');
+      .option('--rotate', 'rotate the token, invalidating the old one');
     addExamples(command, ['tsctl join-token worker', 'tsctl join-token --rotate -q manager']);
     command.action(async (word: string, options: Options) => {
       const role = parseRole('ROLE', word);

@@ -25,11 +25,11 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'The token decides whether the node joins as a worker or as a manager. Arguments are visible to other ' +
+        'The token determines whether the node joins as a worker or as a manager. Arguments are visible to other ' +
           'users of the host: use --token-file to keep the token secret.',
       )
-      .argument('<HOST:PORT>', 'address of any manager of the cluster')
-      .option('--token <token>', "join token for a worker or a manager, from 'tsctl join-token'")
+      .argument('<HOST:PORT>', 'address of any manager in the cluster')
+      .option('--token <token>', "worker or manager join token, from 'tsctl join-token'")
       .option(
         '--token-file <file>',
         "read the join token from a file, or from standard input with '-'",

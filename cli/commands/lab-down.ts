@@ -7,14 +7,12 @@ import { addNameArgument, chosenLab, labTools } from '../lab/tools.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     addNameArgument(command)
-      .description(
-        'All data of the lab is deleted. Damaged and incomplete labs can be removed, too.',
-      )
+      .description('Deletes all lab data. Also works on damaged and incomplete labs.')
       .option('--all', 'remove all labs on this machine');
     addExamples(command, ['tsctl lab down', 'tsctl lab down big', 'tsctl lab down --all']);
     command.action(async (given: string | undefined, options: { readonly all?: boolean }) => {
       if (given !== undefined && options.all === true)
-        throw new UsageError(`name either lab '${given}' or --all`);
+        throw new UsageError(`specify either lab '${given}' or --all`);
       const name = chosenLab(command, given);
       const known = await allLabs(cli.labRoot);
       const names = options.all === true ? known : [name];

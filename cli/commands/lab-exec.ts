@@ -17,7 +17,7 @@ const signalExitCodes: Readonly<Record<string, number>> = {
 export const command: CommandModule = {
   configure(command, cli) {
     addNameFlag(command)
-      .description('The exit code is that of the command.')
+      .description("Exits with the command's exit code.")
       .argument('<HOST>', 'name of the host: host1, host2, ...')
       .argument('[CMD...]', 'command and its arguments (default: a shell)')
       .passThroughOptions();
@@ -44,7 +44,7 @@ function runInside(cli: Cli, [command = '', ...args]: readonly string[]): Promis
       env: {
         ...cli.env,
         PATH: `${cli.installDir}/bin:${cli.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin'}`,
-        // On the host, tsctl connects to the daemon of that host, independent of the current context.
+        // On the host, tsctl connects to that host's daemon, regardless of the current context.
         TESSERA_HOST: 'unix:///run/tessera/tessera.sock',
         TESSERA_CONTEXT: undefined,
         TESSERA_INSTALL_DIR: undefined,

@@ -16,7 +16,7 @@ export const command: CommandModule = {
         'after',
         `
 Faults:
-  kill   power off: kill all processes of the host, including containers
+  kill   power off: kill all processes on the host, including containers
   stop   suspend tesserad (SIGSTOP); containers keep running
   cont   resume tesserad (SIGCONT)
   cut    disconnect the host from the network

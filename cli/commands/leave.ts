@@ -13,8 +13,8 @@ interface Options {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('The tasks of this node are stopped and its cluster state is deleted.')
-      .option('-f, --force', 'leave even if the cluster loses its quorum')
+      .description('Stops the tasks on this node and deletes its cluster state.')
+      .option('-f, --force', 'leave even if the cluster would lose quorum')
       .option(
         '--purge',
         'also stop tesserad, and delete its containers, images, networks, firewall rules and files from this host',

@@ -16,7 +16,7 @@ interface Options {
   readonly check: boolean;
 }
 
-/** Allows two nodes, one after the other, to verify the credentials. */
+/** Long enough for two nodes to verify the credentials in turn. */
 const deadlineMs = 60_000;
 
 export const command: CommandModule = {
@@ -25,10 +25,10 @@ export const command: CommandModule = {
       .description(
         'The credentials are stored in the cluster, and every node uses them to pull images. Logging in again replaces them.',
       )
-      .argument('[REGISTRY]', 'address of the registry, HOST[:PORT] (default Docker Hub)')
+      .argument('[REGISTRY]', 'registry address, HOST[:PORT] (default: Docker Hub)')
       .option('-u, --username <name>', 'user name')
       .option('--password-stdin', 'read the password or access token from standard input')
-      .option('--from-docker', 'use the credentials that docker has on this machine')
+      .option('--from-docker', "use the credentials from 'docker login' on this machine")
       .addOption(new Option('-p, --password <password>').hideHelp())
       .option('--no-check', 'store the credentials without verifying them');
     addExamples(command, [

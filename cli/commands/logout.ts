@@ -6,8 +6,8 @@ import { addExamples } from '../flags/shared-flags.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('The credentials for the registry are removed from the cluster.')
-      .argument('[REGISTRY]', 'address of the registry, HOST[:PORT] (default Docker Hub)');
+      .description("Removes the registry's credentials from the cluster.")
+      .argument('[REGISTRY]', 'registry address, HOST[:PORT] (default: Docker Hub)');
     addExamples(command, ['tsctl logout registry.example:5000']);
     command.action(async (server: string | undefined) => {
       const connection = await cli.connect();

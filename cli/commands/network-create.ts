@@ -29,16 +29,24 @@ export const command: CommandModule = {
       .description('The cluster allocates a subnet unless --subnet is given.')
       .argument('<NAME>', 'name of the new network')
       .option('-d, --driver <driver>', 'network driver: overlay or bridge (default overlay)')
-      .option('--subnet <cidr>', 'subnet in CIDR format; one for IPv4 and one for IPv6', collect)
-      .option('--gateway <address>', 'gateway of the subnet (default: its first address)', collect)
-      .option('--ip-range <cidr>', 'allocate task addresses from this part of the subnet', collect)
+      .option(
+        '--subnet <cidr>',
+        'subnet in CIDR format; at most one each for IPv4 and IPv6',
+        collect,
+      )
+      .option('--gateway <address>', 'gateway for the subnet (default: its first address)', collect)
+      .option(
+        '--ip-range <cidr>',
+        'allocate task addresses from a sub-range of the subnet',
+        collect,
+      )
       .option('--ipv6', 'enable IPv6')
       .option('--internal', 'restrict external access to the network')
-      .option('--attachable', 'allow containers outside of services to attach')
-      .option('--isolated', "allow traffic only as set by 'service create --allow-from'")
+      .option('--attachable', 'allow standalone containers to attach')
+      .option('--isolated', "only allow traffic permitted by 'service create --allow-from'")
       .option(
         '-o, --opt <key=value>',
-        'driver option: mtu=N, or encrypted for traffic between nodes',
+        'driver option: mtu=N, or encrypted to encrypt traffic between nodes',
         collect,
       )
       .option('--label <key=value>', 'network label (repeatable)', collect);

@@ -7,7 +7,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "No new tasks are placed on the nodes; running tasks stay. This is the availability 'pause'.",
+        "Sets the availability to 'pause': no new tasks are scheduled on the nodes, and existing tasks keep running.",
       )
       .argument('<NODE...>', 'names or IDs of nodes');
     addExamples(command, ['tsctl node cordon host2']);

@@ -20,11 +20,11 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'The tasks are moved to other nodes as fast as the disruption budgets of their services ' +
-          '(--max-unavailable) allow. Services without a budget are moved at once. With a budget of 0, ' +
+        "Tasks are moved to other nodes as fast as their services' disruption budgets " +
+          '(--max-unavailable) allow. Services without a budget are moved immediately. With a budget of 0, ' +
           "tasks stay on the node unless --ignore-budgets is given. Use 'tsctl why TASK' to see why a " +
           'task has not been moved.\n\n' +
-          "The drain continues in the background after this command exits, until 'tsctl node uncordon'.",
+          "The drain continues in the background after this command exits, until you run 'tsctl node uncordon'.",
       )
       .argument('<NODE...>', 'names or IDs of nodes')
       .option('--wait', 'wait until no tasks are left on the nodes')

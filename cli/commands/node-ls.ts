@@ -90,7 +90,7 @@ export function nodeRow(node: Node, selfId: string): readonly string[] {
   ];
 }
 
-/** Codes of host problems, as in `nft, clock, memory pressure`; `tsctl node inspect` has the details. */
+/** Host problem codes, e.g. `nft, clock, memory pressure`; `tsctl node inspect` has the details. */
 const problemsOf = ({ description }: Node): string => {
   const codes = (description?.problems ?? []).map(({ code }) => code);
   return [...new Set([...codes, ...pressureWords(description)])].join(', ');

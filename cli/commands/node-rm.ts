@@ -7,7 +7,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'A node must be down before it can be removed. Its certificate is no longer accepted afterwards.',
+        'A node must be down before it can be removed. Once it is removed, its certificate is rejected.',
       )
       .argument('<NODE...>', 'names or IDs of nodes')
       .option('-f, --force', 'remove a node even if it is not down');

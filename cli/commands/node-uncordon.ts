@@ -7,7 +7,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "Cordoned and drained nodes accept new tasks again. This is the availability 'active'.",
+        "Sets the availability to 'active', so that cordoned and drained nodes accept new tasks again.",
       )
       .argument('<NODE...>', 'names or IDs of nodes');
     addExamples(command, ['tsctl node uncordon host2']);

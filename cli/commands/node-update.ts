@@ -24,10 +24,10 @@ export const command: CommandModule = {
       .option('--availability <state>', 'availability of the node: active, pause or drain')
       .option('--role <role>', 'role of the node: worker or manager')
       .option('--label-add <key=value>', 'add or update a node label (repeatable)', collect)
-      .option('--label-rm <key>', 'remove a node label (repeatable)', collect)
+      .option('--label-rm <key>', 'remove a node label by its key (repeatable)', collect)
       .option(
         '--taint <key=value:effect>',
-        'add or update a taint, with the effect NoSchedule, PreferNoSchedule or NoExecute (repeatable)',
+        'add or update a taint; the effect is NoSchedule, PreferNoSchedule or NoExecute (repeatable)',
         collect,
       )
       .option('--taint-rm <key[:effect]>', 'remove a taint (repeatable)', collect);
@@ -49,7 +49,7 @@ export const command: CommandModule = {
   },
 };
 
-/** Returns a function that applies the flags to a spec, and throws NOT_FOUND if a label or taint to remove does not exist. */
+/** Returns a function that applies the flags to a spec. It throws NOT_FOUND if a label or taint to remove is missing. */
 export function nodeChange(options: Options): (spec: NodeSpec) => NodeSpec {
   const added = (options.labelAdd ?? []).map((text) => parseLabel('--label-add', text));
   const removed = new Set(options.labelRm);

@@ -27,22 +27,22 @@ interface Options {
   readonly withRegistryAuth?: boolean;
 }
 
-/** With --rm: if tsctl ends before it can remove the job. */
+/** The job's TTL with --rm, in case tsctl exits before it can remove the job. */
 const removedAfterMs = 60_000;
 
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Run a command in a new task, as a job. The exit code is that of the command.')
+      .description("The task runs as a job. Exits with the command's exit code.")
       .argument('<IMAGE>', 'image to run')
-      .argument('[CMD...]', 'command to run instead of the default one of the image')
+      .argument('[CMD...]', "command to run instead of the image's default")
       .passThroughOptions()
-      .option('-i, --interactive', 'pass on standard input')
-      .option('-d, --detach', 'print the ID of the job and exit')
-      .option('--rm', 'remove the job when it ends')
+      .option('-i, --interactive', 'attach standard input')
+      .option('-d, --detach', 'run the job in the background and print its ID')
+      .option('--rm', 'automatically remove the job when it exits')
       .option('--name <name>', 'name of the job (default: generated)')
       .option('--env-file <file>', 'read environment variables from a file (repeatable)', collect)
-      .option('--with-registry-auth', 'send the registry credentials of this machine to the nodes');
+      .option('--with-registry-auth', 'send local registry credentials to the nodes');
     addServiceFlags(command, 'create');
     addExamples(command, [
       'tsctl run --rm -it busybox sh',
@@ -87,7 +87,7 @@ async function specOf(
   return options.withRegistryAuth === true ? withOwnLogin(cli, own) : own;
 }
 
-/** The program may look at the size before this client is connected. */
+/** Stores the terminal size in the spec, because the program may query it before this client attaches. */
 function withTerminal(spec: ServiceSpec, { columns, rows }: TerminalSize): ServiceSpec {
   return editContainer(spec, (container) => ({
     ...container,
@@ -111,15 +111,15 @@ async function runAttached(
     return await attach(cli, connection, streams, start, terminal);
   } finally {
     streams.close();
-    // Nobody waits for it any more.
+    // A job that has not started is removed even without --rm: nobody is waiting for it.
     if (rm === true || !hasStarted) await remove(cli, connection, id);
   }
 }
 
-/** For the removal of a task that has ended. */
+/** How long to wait for the removal of a finished task. */
 const removalMsMax: Ms = 10_000;
 
-/** Returns when its name can be used again, unless that takes long. */
+/** Removes the job and waits, up to `removalMsMax`, until its name can be reused. */
 async function remove(cli: Cli, connection: Connection, ref: string): Promise<void> {
   try {
     await connection.call(ControlService.removeService, { ref });
@@ -131,7 +131,7 @@ async function remove(cli: Cli, connection: Connection, ref: string): Promise<vo
   try {
     await withTimeout(cli, removalMsMax, wait, () => 'its task is stopping');
   } catch (error) {
-    // The exit code is that of the command.
+    // Only warn, to preserve the command's exit code.
     if (!cli.signal.aborted)
       cli.terminal.err(`tsctl: warning: job ${ref} may not be removed yet: ${messageOf(error)}\n`);
   }

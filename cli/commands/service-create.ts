@@ -28,26 +28,29 @@ interface Options extends WaitFlags {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('[IMAGE]', 'image to run (required unless --from names one)')
-      .argument('[CMD...]', 'command to run instead of the default one of the image')
+      .argument('[IMAGE]', 'image to run (required unless the --from file sets one)')
+      .argument('[CMD...]', "command to run instead of the image's default")
       .passThroughOptions()
       .option('--name <name>', 'name of the service (default: generated)')
       .option(
         '--mode <mode>',
         'service mode: replicated, global, replicated-job or global-job (default replicated)',
       )
-      .option('--from <file>', 'read the service from a YAML file; flags override it')
+      .option(
+        '--from <file>',
+        'read the service definition from a YAML file; flags take precedence',
+      )
       .option('--dry-run', 'only print the resulting spec as JSON')
       .option('-q, --quiet', 'suppress progress output')
       .option('--env-file <file>', 'read environment variables from a file (repeatable)', collect)
       .option('--no-resolve-image', 'do not resolve the image to a digest')
-      .option('--with-registry-auth', 'send the registry credentials of this machine to the nodes');
+      .option('--with-registry-auth', 'send local registry credentials to the nodes');
     addWaitFlags(command, 'exit immediately instead of waiting for the service to converge');
     addServiceFlags(command, 'create');
     addExamples(command, [
       '# Run three replicas of nginx and publish them on port 8080 of every node',
       'tsctl service create --name web --replicas 3 -p 8080:80 nginx',
-      '# Run one task on every node, with a directory of the node',
+      '# Run one task on every node, with a host directory mounted',
       'tsctl service create --mode global \\',
       '  --mount type=bind,source=/var/log,target=/logs,readonly \\',
       '  busybox tail -f /logs/syslog',
@@ -58,17 +61,17 @@ export const command: CommandModule = {
       '  --anti-affinity self@node.hostname web:2',
       '# Attach to a network with an additional DNS name',
       'tsctl service create --network name=backend,alias=cache redis',
-      '# Run a job of 20 tasks, and one every night',
+      '# Run a job with 20 tasks, and schedule another one every night',
       'tsctl service create --mode replicated-job --replicas 20 resize:1',
       "tsctl service create --mode replicated-job --schedule '0 3 * * *' backup:1",
-      '# Create the service in web.yaml with another number of replicas',
+      '# Create the service from web.yaml, overriding its number of replicas',
       'tsctl service create --from web.yaml --replicas 5',
     ]);
     command.addHelpText(
       'after',
       `
-Example of web.yaml, which has the long names of the flags, 'image', 'args', and
-lists of 'init-containers' and 'sidecars':
+Example web.yaml. Its keys are the long flag names, plus 'image', 'args', and
+the lists 'init-containers' and 'sidecars':
   name: web
   image: web:2
   replicas: 3

@@ -11,11 +11,11 @@ export const command: CommandModule = {
       .argument('<SERVICE>', 'name or ID of the service')
       .argument(
         '[REVISION]',
-        "earlier revision, see 'tsctl service history' (default the previous)",
+        "revision to compare from, see 'tsctl service history' (default: previous)",
       )
-      .argument('[REVISION]', 'later revision (default the present one)');
+      .argument('[REVISION]', 'revision to compare to (default: current)');
     addExamples(command, [
-      '# What the last change did',
+      '# Show the most recent change',
       'tsctl service diff web',
       'tsctl service diff web 3',
       'tsctl service diff web 3 5',

@@ -9,7 +9,7 @@ import type { WaitFlags } from '../service/progress/wait-flags.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('The command waits until the tasks of the services have stopped.')
+      .description("Waits until the services' tasks have stopped.")
       .argument('<SERVICE...>', 'names or IDs of services');
     addWaitFlags(command, 'exit immediately instead of waiting for the tasks to stop');
     addExamples(command, [

@@ -18,7 +18,7 @@ export const command: CommandModule = {
       .argument('<SERVICE>', 'name or ID of the service')
       .option(
         '--to <revision>',
-        "restore this revision, see 'tsctl service history'; the replicas stay as they are",
+        "revision to roll back to, see 'tsctl service history'; the number of replicas is not changed",
       )
       .option('-q, --quiet', 'suppress progress output');
     addWaitFlags(command, 'exit immediately instead of waiting for the service to converge');

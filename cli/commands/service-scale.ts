@@ -14,7 +14,10 @@ import type { WaitFlags } from '../service/progress/wait-flags.ts';
 
 export const command: CommandModule = {
   configure(command, cli) {
-    command.argument('<SERVICE=REPLICAS...>', 'service and its number of tasks, as in web=5');
+    command.argument(
+      '<SERVICE=REPLICAS...>',
+      'service and its desired number of tasks, e.g. web=5',
+    );
     addWaitFlags(command, 'exit immediately instead of waiting for the services to converge');
     addExamples(command, ['tsctl service scale web=5', 'tsctl service scale web=5 worker=20']);
     command.action(async (words: readonly string[], options: WaitFlags) => {

@@ -8,7 +8,7 @@ import type { WaitFlags } from '../service/progress/wait-flags.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command.argument('<SERVICE>', 'name or ID of a job');
-    addWaitFlags(command, 'exit immediately instead of waiting until the job is complete');
+    addWaitFlags(command, 'exit immediately instead of waiting for the job to complete');
     addExamples(command, ['tsctl service trigger backup', 'tsctl service trigger -d backup']);
     command.action(async (ref: string, options: WaitFlags) => {
       const connection = await cli.connect();

@@ -30,7 +30,11 @@ interface Options extends WaitFlags, PlanFlags {
 const waitFlags: ReadonlySet<string> = new Set(['detach', 'timeout', 'quiet', 'resolveImage']);
 
 /** Pauses or resumes the update. */
-async function steer(connection: Connection, ref: string, options: Options): Promise<Service> {
+async function pauseOrResume(
+  connection: Connection,
+  ref: string,
+  options: Options,
+): Promise<Service> {
   const other = Object.keys(options).find(
     (key) => !waitFlags.has(key) && key !== 'pause' && key !== 'resume',
   );
@@ -47,22 +51,19 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<SERVICE>', 'name or ID of the service')
-      .option(
-        '--image <image>',
-        'new image; its tag is resolved again even if the name is the same',
-      )
-      .option('--args <command>', 'command to run instead of the default one of the image')
-      .option('--force', 'replace all tasks even if the spec does not change')
+      .option('--image <image>', 'service image; the tag is resolved again even if it is unchanged')
+      .option('--args <command>', "command to run instead of the image's default")
+      .option('--force', 'replace all tasks even if the spec is unchanged')
       .option('--rollback', 'revert the service to its previous spec')
-      .option('--pause', 'pause the update that is in progress')
-      .option('--resume', 'resume a paused update; after a failure, try again')
+      .option('--pause', 'pause the update in progress')
+      .option('--resume', 'resume a paused update, or retry a failed one')
       .option(
         '--dry-run',
-        'only print what would change, and exit with 2 if anything would; if the output is not a terminal and there is no --format: the resulting spec as JSON',
+        'only print what would change, and exit with 2 if there are changes; without a terminal or --format, print the resulting spec as JSON instead',
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('--no-resolve-image', 'do not resolve the image to a digest')
-      .option('--with-registry-auth', 'send the registry credentials of this machine to the nodes');
+      .option('--with-registry-auth', 'send local registry credentials to the nodes');
     addPlanOutFlag(command);
     addWaitFlags(command, 'exit immediately instead of waiting for the service to converge');
     addServiceFlags(command, 'update');
@@ -72,7 +73,7 @@ export const command: CommandModule = {
       'tsctl service update --network-add backend --network-rm old web',
       '# Replace two tasks at a time',
       'tsctl service update --limit-memory 128m --update-parallelism 2 web',
-      '# Replace one task, and the others after `tsctl service promote web`',
+      '# Replace one task now, and the rest after `tsctl service promote web`',
       'tsctl service update --image app:3 --update-canary 1 web',
       '# Show what would change, and on which nodes the new tasks would run',
       'tsctl service update --image app:3 --dry-run web',
@@ -81,7 +82,7 @@ export const command: CommandModule = {
     ]);
     command.action(async (ref: string, options: Options) => {
       const connection = await cli.connect();
-      const isSteered = options.pause === true || options.resume === true;
+      const isPauseOrResume = options.pause === true || options.resume === true;
       const follow = async (service: Service): Promise<void> => {
         cli.terminal.out(`${service.id}\n`);
         if (options.detach === true || options.pause === true) return;
@@ -92,11 +93,11 @@ export const command: CommandModule = {
           timeoutMs: timeoutOf(options),
         });
       };
-      if (isSteered) {
-        await follow(await steer(connection, ref, options));
+      if (isPauseOrResume) {
+        await follow(await pauseOrResume(connection, ref, options));
         return;
       }
-      // Scripts that read the spec keep working: without a terminal, a plan has to be asked for.
+      // Scripts expect the spec, so without a terminal a plan must be requested explicitly.
       const isAsked = (options.planOut ?? options.format) !== undefined;
       const isPlan = isPlanWanted(options) && (isAsked || cli.terminal.isTty);
       const isSpecPrinted = options.dryRun === true && !isPlan;

@@ -23,7 +23,7 @@ export const command: CommandModule = {
     const steps = addStepFlags(command);
     command.description(
       'Show where tasks would run after nodes are drained, removed, lost or added, or services are ' +
-        'scaled. The options can be repeated and are simulated in the given order.',
+        'scaled. Flags can be repeated and are applied in the order given.',
     );
     command.option(
       '--from <file>',
@@ -35,14 +35,13 @@ export const command: CommandModule = {
       'tsctl simulate --scale web=30 --remove host3',
       '# Lose a zone, then add two nodes to another one',
       'tsctl simulate --lose zone=a --add-nodes 2,cpu=8,memory=16GiB,label=zone=b',
-      '# Scale a service of the cluster that is described in plan.yaml',
+      '# Scale a service in the cluster described in plan.yaml',
       'tsctl simulate --from plan.yaml --scale web=10',
     ]);
     command.addHelpText(
       'after',
       `
-Example of plan.yaml, where services have the long names of the flags of
-'service create':
+Example plan.yaml. Services use the long flag names of 'service create' as keys:
   nodes:
     - {name: a, count: 3, cpu: 4, memory: 8GiB, labels: {zone: a}}
   services:

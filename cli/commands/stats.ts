@@ -18,7 +18,7 @@ import { printStats, statsOrders } from '../stats/stats-table.ts';
 import type { StatsOptions } from '../stats/stats-table.ts';
 import { usagesOf } from '../stats/usage.ts';
 
-/** For the first rates; every reading asks all nodes. */
+/** Shorter, so that the first rates appear quickly. Every reading queries all nodes. */
 const firstPeriodMs: Ms = 1_000;
 const periodMs: Ms = 2_000;
 
@@ -30,9 +30,9 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('[SERVICE|TASK...]', 'names or IDs of services and tasks (default: all)')
-      .description('Tasks count with all of their containers. 100 % of CPU is one processor.')
-      .option('--no-stream', 'print the first result and exit')
-      .option('--sort-by <column>', 'name, or the largest first: cpu, memory', 'name')
+      .description("Usage is summed over each task's containers. 100% CPU equals one core.")
+      .option('--no-stream', 'disable streaming and only print the first result')
+      .option('--sort-by <column>', 'sort by name, or by highest usage: cpu or memory', 'name')
       .option('--no-trunc', 'do not truncate output');
     addFormatFlag(command, 'table, json');
     refuseFlags(command, { '-a, --all': 'only running tasks use resources: omit it' });
@@ -69,7 +69,7 @@ export const command: CommandModule = {
 const read = (connection: Connection, refs: readonly string[]): Promise<GetTaskStatsResponse> =>
   connection.call(ControlService.getTaskStats, { refs });
 
-/** Ctrl-C ends it, as it ends the command. */
+/** Returns early on Ctrl-C, which also stops the command. */
 const pause = (cli: Cli, durationMs: Ms): Promise<void> =>
   sleep(cli.clock, durationMs, cli.signal).catch(() => undefined);
 
@@ -101,7 +101,7 @@ function plainDisplay(cli: Cli, options: Options): Display {
   };
 }
 
-/** Each result replaces the one before. Problems come first: the table may be longer than the terminal. */
+/** Each result replaces the previous one. Problems come first: the table may be longer than the terminal. */
 function liveDisplay(cli: Cli, options: Options, streams: StandardStreams): Display {
   const { terminal } = cli;
   const draw = (lines: readonly string[]): void => {

@@ -22,16 +22,16 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Rotate the root certificate if its private key may have been exposed, for example with a lost ' +
+        'Rotate the root certificate if its private key may have been exposed, for example through a lost ' +
           'backup. Every node gets a new certificate, and services keep running. The old root stays ' +
           'trusted until all nodes have been updated: a node that is down delays this until it ' +
-          'reconnects or is removed. Both join tokens are replaced at the end.\n\n' +
+          'reconnects or is removed. Both join tokens are rotated when it completes.\n\n' +
           'The certificate is written to standard output, progress to standard error.',
       )
-      .option('--rotate', 'replace the root certificate')
+      .option('--rotate', 'rotate the root certificate')
       .option('--ca-cert <file>', 'new root certificate in PEM format (default: generated)')
-      .option('--ca-key <file>', 'private key of --ca-cert in PEM format')
-      .option('--cert-expiry <duration>', 'validity period of node certificates')
+      .option('--ca-key <file>', 'private key for --ca-cert in PEM format')
+      .option('--cert-expiry <duration>', 'validity period for node certificates')
       .option('-d, --detach', 'exit immediately instead of waiting for the rotation to complete')
       .option('-q, --quiet', 'suppress progress output');
     addExternalCaFlag(command);
@@ -58,7 +58,7 @@ export const command: CommandModule = {
       }
       if (connection.target.tls !== undefined)
         cli.terminal.err(
-          'warning: the client certificate of tsctl was issued by the old root and will be rejected after the rotation\n',
+          "warning: tsctl's client certificate was issued by the old root and will be rejected after the rotation\n",
         );
       const answer = await connection.call(ControlService.rotateRootCertificate, request);
       const digest = answer.cluster?.rootRotation?.digest ?? '';

@@ -2,7 +2,7 @@ import type { CommandModule } from '../command.ts';
 import { addExternalCaFlag, addMaxSnapshotsFlag } from '../cluster/docker-flags.ts';
 import { command as init } from './init.ts';
 
-/** `init` with the remaining flags of docker. */
+/** `init` plus docker's remaining flags. */
 export const command: CommandModule = {
   configure(command, cli) {
     init.configure(command, cli);

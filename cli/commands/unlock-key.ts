@@ -13,13 +13,13 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'With --autolock, a manager that restarts stays locked until it gets this key from ' +
+        'With --autolock, a manager that restarts stays locked until this key is entered with ' +
           "'tsctl unlock'.",
       )
       .option('-q, --quiet', 'only print the key')
       .option(
         '--rotate',
-        'replace the key; managers that are down keep the old one until they reconnect',
+        'rotate the key; managers that are down keep the old one until they reconnect',
       );
     addExamples(command, ['tsctl unlock-key', 'tsctl unlock-key -q', 'tsctl unlock-key --rotate']);
     command.action(async (options: Options) => {

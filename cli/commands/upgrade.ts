@@ -22,14 +22,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Installs a Debian package of Tessera on all nodes, one after the other: workers, then managers, ' +
-          'the leader last. Containers keep running. It stops at the first node that does not work with the ' +
-          'new version, and continues there when it is run again.\n\n' +
-          "With 'plan' it changes nothing, and lists the nodes in this order with the next step for each.",
+        'Installs a Tessera Debian package on all nodes, one at a time: workers first, then managers, ' +
+          'and the leader last. Containers keep running. The upgrade stops at the first node that fails with the ' +
+          'new version; run the command again to resume from that node.\n\n' +
+          "Use 'plan' to list the nodes in upgrade order with the next step for each, without changing anything.",
       )
-      .argument('<FILE|plan>', "the package, or 'plan'")
-      .argument('[FILE]', "with 'plan': the package (default: the newest version of a node)");
-    command.option('--force', "install an older version, if it supports the cluster's state");
+      .argument('<FILE|plan>', "package to install, or 'plan'")
+      .argument('[FILE]', 'package to plan for (default: the newest version in the cluster)');
+    command.option(
+      '--force',
+      "allow downgrading to an older version, if it supports the cluster's state",
+    );
     addFormatFlag(command, 'table, json, name');
     addExamples(command, [
       'tsctl upgrade plan',

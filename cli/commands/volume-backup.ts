@@ -15,17 +15,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Writes a tar archive with all files as they are at one moment. Tasks keep running; they are paused for the ' +
-          'last changes.',
+        'Writes a point-in-time copy of the volume as a tar archive. Tasks keep running, and are only paused while the ' +
+          'final changes are copied.',
       )
       .argument('<VOLUME>', 'name or ID of the volume')
       .argument(
         '[FILE]',
-        "file to write, compressed if it ends in .gz, '-', or s3://BUCKET/FOLDER (default NAME.tar)",
+        "file to write (compressed if it ends in .gz), '-' for standard output, or s3://BUCKET/FOLDER (default VOLUME.tar)",
       )
       .option(
         '--secret <secret>',
-        'secret with the credentials for s3:// (default that of the schedule)',
+        "secret containing the S3 credentials (default: the backup schedule's secret)",
       );
     command.addHelpText('after', storeHelp);
     addExamples(command, [
@@ -47,7 +47,7 @@ export const command: CommandModule = {
   },
 };
 
-/** The node with the data writes it into the store. */
+/** The node that holds the data uploads the backup to the object store. */
 async function storeIn(cli: Cli, request: Partial<BackupVolumeRequest>): Promise<void> {
   const connection = await cli.connect();
   const { terminal } = cli;

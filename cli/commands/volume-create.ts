@@ -15,13 +15,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'One node has the data of the volume, and the tasks that mount it run there. When they have to leave, ' +
-          'the data moves with them. Storage given with --opt is mounted by each node instead.',
+        'The data is stored on one node, and tasks that mount the volume run on that node. If they have to move, ' +
+          'the data moves with them. Storage specified with --opt is mounted by each node instead.',
       )
       .argument('<NAME>', 'name of the new volume')
       .option('-d, --driver <driver>', 'volume driver: local (default local)')
       .option('-l, --label <key=value>', 'volume label (repeatable)', collect)
-      .option('-o, --opt <key=value>', 'type=, o= or device=, as in docker (repeatable)', collect);
+      .option(
+        '-o, --opt <key=value>',
+        'driver option (type=, o= or device=), like in docker (repeatable)',
+        collect,
+      );
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume create db',

@@ -15,7 +15,7 @@ interface Options {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('The output includes the node with the data, and the progress of a move.')
+      .description('The output includes the node that holds the data and the progress of any move.')
       .argument('<VOLUME...>', 'names or IDs of volumes')
       .option('--pretty', 'print the information in a human-friendly format');
     addFormatFlag(command, 'json', '-f, ');

@@ -53,7 +53,7 @@ export const command: CommandModule = {
         json: (volume) => printable(volume).json,
         fields: {
           Name: nameOf,
-          // Also without schedules, when the column is missing.
+          // Available even when the column is hidden because no volume has a backup schedule.
           LastBackup: (volume) => lastBackupOf(volume, nowMs),
           Labels: ({ spec }) => new Map(Object.entries(spec?.labels ?? {})),
         },

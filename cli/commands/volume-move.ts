@@ -6,11 +6,11 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'The data is copied while its tasks run. They are then stopped, the rest is copied, and they start on the ' +
-          "other node. 'tsctl volume inspect --pretty' shows the progress.",
+        "The data is copied while the volume's tasks keep running. The tasks are then stopped, the remaining changes " +
+          "are copied, and the tasks start on the new node. Use 'tsctl volume inspect --pretty' to check progress.",
       )
       .argument('<VOLUME>', 'name or ID of the volume')
-      .argument('<NODE>', 'host name or ID of the future node');
+      .argument('<NODE>', 'name or ID of the destination node');
     addExamples(command, ['tsctl volume move db host2']);
     command.action(async (ref: string, nodeRef: string) => {
       const connection = await cli.connect();

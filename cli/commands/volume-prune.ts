@@ -15,12 +15,16 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Deletes volumes that no service uses, with their data. Without --all only those that services have ' +
-          'created, for example for slots that no longer exist.',
+        'Deletes volumes that no service uses, including their data. By default, only volumes that were created ' +
+          'automatically for services are removed, e.g. for slots that no longer exist.',
       )
-      .option('-a, --all', "also those made by 'tsctl volume create'")
+      .option('-a, --all', "also remove volumes created with 'tsctl volume create'")
       .option('--dry-run', 'only print which volumes would be removed')
-      .option('--filter <label=key[=value]>', 'only volumes with this label (repeatable)', collect)
+      .option(
+        '--filter <label=key[=value]>',
+        'only remove volumes with this label (repeatable)',
+        collect,
+      )
       .option('-f, --force', 'accepted for compatibility: there is no confirmation prompt');
     addExamples(command, ['tsctl volume prune --dry-run', 'tsctl volume prune --all']);
     command.action(async (options: Options) => {
@@ -35,7 +39,7 @@ export const command: CommandModule = {
         try {
           if (options.dryRun !== true) await connection.call(ControlService.removeVolume, { ref });
         } catch (error) {
-          // A service has begun to use it.
+          // A service started using it in the meantime.
           if (hasCode(error, 'FAILED_PRECONDITION')) continue;
           throw error;
         }

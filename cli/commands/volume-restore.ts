@@ -14,8 +14,8 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Replaces the data of the volume. No task may use it. If the node with the data is lost, the volume gets a ' +
-          'new node, and waiting tasks start there.',
+        "Replaces the volume's data. The volume must not be in use by any task. If its node is lost, the volume is " +
+          'restored on another node, and pending tasks start there.',
       )
       .argument('<VOLUME>', 'name or ID of the volume')
       .argument(
@@ -24,9 +24,9 @@ export const command: CommandModule = {
       )
       .option(
         '--secret <secret>',
-        'secret with the credentials for s3:// (default that of the schedule)',
+        "secret containing the S3 credentials (default: the backup schedule's secret)",
       )
-      .option('--node <node>', 'node that gets the data');
+      .option('--node <node>', 'node to restore the volume on');
     addExamples(command, [
       'tsctl volume restore db db.tar',
       'tsctl volume restore --node host2 db /srv/backups/db.tar.gz',
@@ -60,7 +60,7 @@ async function* requests(
     return;
   }
   const archive = readArchive(path);
-  // Before anything is sent, so that an unreadable file causes no request.
+  // Read before anything is sent, so that an unreadable file causes no request.
   const first = await archive.next();
   yield RestoreVolumeRequest.create({ part: { kind: 'header', header } });
   if (first.done !== true)

@@ -7,7 +7,7 @@ import { forEach } from '../output/inspect.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Deletes the data. Volumes that are in use by a service cannot be removed.')
+      .description('The data is deleted. Volumes that are in use by a service cannot be removed.')
       .argument('<VOLUME...>', 'names or IDs of volumes')
       .option('-f, --force', 'do not fail if a volume does not exist');
     addExamples(command, ['tsctl volume rm old-data']);

@@ -13,10 +13,12 @@ interface Options extends BackupOptions {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description("'--backup-every none' ends the backups; existing ones are kept.")
+      .description(
+        "Use '--backup-every none' to stop scheduled backups. Existing backups are kept.",
+      )
       .argument('<VOLUME>', 'name or ID of the volume')
-      .option('--label-add <key=value>', 'add or update a label (repeatable)', collect)
-      .option('--label-rm <key>', 'remove a label (repeatable)', collect);
+      .option('--label-add <key=value>', 'add or update a volume label (repeatable)', collect)
+      .option('--label-rm <key>', 'remove a label by its key (repeatable)', collect);
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume update --backup-every 24h --backup-to host1:/srv/backups db',

@@ -104,7 +104,7 @@ function globalsOf(words: readonly string[]): GlobalOptions {
   return globals;
 }
 
-/** Characters that a shell acts on. It gets candidates unquoted, and nodes choose their names themselves. */
+/** Shell metacharacters. The shell inserts candidates unquoted, and nodes choose their own names. */
 const special = /^-|[\s\p{Cc}'"`$\\;&|<>(){}[\]*?!#]/u;
 
 export async function complete(line: string, makeCli: CliFactory): Promise<string> {

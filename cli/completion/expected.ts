@@ -49,9 +49,9 @@ const nothing: Expected = {
   given: [],
 };
 
-/** "active, pause or drain" of "availability of the node: active, pause or drain (default active)". */
+/** "active, pause or drain" from "availability of the node: active, pause or drain (default active)". */
 const wordList = /: ([a-z][a-z0-9-]*(?:(?:, | or )[a-z][a-z0-9-]*)+)(?=$|;| \(|, \.\.\.)/;
-/** "json" of "output format: json, or a Go template". */
+/** "json" from "output format: json, or a Go template". */
 const onlyFormat = /: ([a-z]+), or a Go template$/;
 
 function listedWords(help: string): readonly Candidate[] {

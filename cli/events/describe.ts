@@ -1,4 +1,4 @@
-/** Turns changes of the cluster's objects into events as `docker events` has them. Has no side effects. */
+/** Converts changes to cluster objects into events in the style of `docker events`. Has no side effects. */
 import {
   AvailabilityNames,
   HealthStateNames,
@@ -46,11 +46,11 @@ export interface ClusterEvent {
 type WatchObject = NonNullable<WatchEvent['object']>;
 type Fields = Readonly<Record<string, string>>;
 
-/** What is known of an object at one moment. */
+/** A snapshot of an object. */
 interface View {
   readonly id: string;
   readonly name: string;
-  /** An update that changes none of these and not `rest` is not worth an event. */
+  /** An update that changes neither these nor `rest` produces no event. */
   readonly fields: Fields;
   /** Compared, but not shown. */
   readonly rest?: string;
@@ -211,9 +211,9 @@ const isRotated = (object: WatchObject): boolean =>
   (object.kind === 'secret' && object.secret.revision > 1) ||
   (object.kind === 'config' && object.config.revision > 1);
 
-/** The events of one change, of a watch that is detailed; none if only the cluster's own notes have changed. */
+/** The events for one change from a detailed watch; none if only internal bookkeeping has changed. */
 export function eventsOf({ kind, object, previous }: WatchEvent, atMs: number): ClusterEvent[] {
-  // The earlier revision of a secret: the newer one has the event.
+  // A replaced revision of a secret or config: the event is reported for the new revision.
   if (object === undefined || isReplaced(object)) return [];
   const old = previous?.object;
   if (object.kind === 'task')

@@ -21,7 +21,7 @@ export interface EventRange {
 const isTooOld = (error: unknown): boolean =>
   hasCode(error, 'VERSION_COMPACTED') || hasCode(error, 'VERSION_UNKNOWN');
 
-/** `warn` gets a line for each gap. */
+/** `warn` is called for each gap in the stream. */
 export async function* readEvents(
   cli: Cli,
   connection: Connection,
@@ -49,14 +49,14 @@ export async function* readEvents(
           fromVersion = version;
           tries = 0;
           if (atMs > untilMs || (isCaughtUp && cli.clock.now() >= untilMs)) return;
-          // Of a manager that does not know since_ms.
+          // Sent by a manager that does not support since_ms.
           if (isSnapshot) continue;
           for (const event of events) yield* eventsOf(event, atMs || cli.clock.now());
         }
       } catch (error) {
         if (signal.aborted) return;
         if (isTooOld(error)) {
-          warn('some events were lost together with the connection');
+          warn('some events were missed while the connection was down');
           [fromVersion, from] = [0, never];
         } else if (!isTransient(error) || fromVersion === 0 || tries >= reconnectMax) throw error;
       }

@@ -1,4 +1,4 @@
-/** One event as a line of text, as JSON, or as the fields of a template: all as `docker events`. */
+/** Formats an event as a line of text, JSON or template fields, all matching `docker events`. */
 import type { ClusterEvent } from './describe.ts';
 
 const sorted = (attributes: ClusterEvent['attributes']): [string, string][] =>
@@ -6,7 +6,7 @@ const sorted = (attributes: ClusterEvent['attributes']): [string, string][] =>
 
 export function eventLine({ type, action, id, attributes, atMs }: ClusterEvent): string {
   const list = sorted(attributes).map(([name, value]) => `${name}=${value}`);
-  // Outputs of checks may have several lines.
+  // Health check output may span several lines.
   const text = `${type} ${action} ${id} (${list.join(', ')})`.replace(/\p{Cc}+/gu, ' ');
   return `${new Date(atMs).toISOString()} ${text}\n`;
 }

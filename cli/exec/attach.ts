@@ -1,4 +1,4 @@
-/** Connects standard input, output and the terminal with a program in a task. */
+/** Connects standard input, output and the terminal to a program in a task. */
 import { hasCode, messageOf } from '#lib';
 import type { ExecStart } from '#proto';
 import type { Cli } from '../cli.ts';
@@ -11,7 +11,7 @@ export interface AttachOptions {
   readonly hasTerminal: boolean;
 }
 
-/** Resolves to the exit code: that of the program, or as in a shell if it cannot be started. */
+/** Resolves to the program's exit code, or to 126 or 127, like a shell, if it cannot be started. */
 export async function attach(
   cli: Cli,
   connection: Connection,
@@ -30,7 +30,7 @@ export async function attach(
           streams.onResize(resize);
           resize();
         }
-        // The program decides what Ctrl-C means; a second one ends tsctl.
+        // The program decides what Ctrl-C means; a second one exits tsctl.
         const onSignal = (): void =>
           send({ kind: 'signal', signal: (cli.signal.reason as Error).message });
         if (cli.signal.aborted) onSignal();

@@ -7,10 +7,10 @@ import type { Connection } from '../client/connection.ts';
 import { listTasks } from '../client/lists.ts';
 
 const pollMs: Ms = 100;
-/** Then the reason for the delay is printed, and again when it changes. */
-const patienceMs: Ms = 2_000;
+/** After this time the reason for the delay is printed, and again whenever it changes. */
+const quietMs: Ms = 2_000;
 
-/** The only task of the service, once it is starting or has ended. FAILED_PRECONDITION if a node rejects it. */
+/** The service's only task, once it is starting or has exited. FAILED_PRECONDITION if a node rejects it. */
 export async function awaitTask(
   cli: Cli,
   connection: Connection,
@@ -25,7 +25,7 @@ export async function awaitTask(
       throw new ClusterError('FAILED_PRECONDITION', error === '' ? message : error);
     if (task !== undefined && state >= TaskState.STARTING) return task;
     const text = error === '' ? message : error;
-    if (text !== printed && cli.clock.monotonic() - beganMs > patienceMs) {
+    if (text !== printed && cli.clock.monotonic() - beganMs > quietMs) {
       cli.terminal.err(`tsctl: waiting for the task to start: ${text}\n`);
       printed = text;
     }

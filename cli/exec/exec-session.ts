@@ -1,4 +1,4 @@
-/** The client's side of Exec: connects a program in a task with input and output here. See `ExecInput` for flow control. */
+/** The client side of Exec: connects a program in a task to local input and output. See `ExecInput` for flow control. */
 import { ClusterError } from '#lib';
 import { ControlService, ExecInput, ReceiveWindow, SendWindow } from '#proto';
 import type { ExecStart } from '#proto';
@@ -12,11 +12,11 @@ export interface ExecIo {
   readonly input: AsyncIterable<Uint8Array> | undefined;
   /** Resolves when there is room for more. */
   write(stream: 'output' | 'errors', bytes: Uint8Array): Promise<void>;
-  /** Called when the program runs; `send` passes on signals and new sizes. */
+  /** Called once the program is running; `send` forwards signals and terminal resizes. */
   started?(send: (body: Body) => void): void;
 }
 
-/** The exit code of the program. Rejects if it did not run, or if the connection was lost: the program then ends. */
+/** Returns the program's exit code. Rejects if it did not run, or if the connection was lost, which stops it. */
 export async function runExec(
   connection: Connection,
   start: ExecStart,
@@ -53,7 +53,7 @@ export async function runExec(
       }
     }
   } catch (error) {
-    // Afterwards nothing more can get lost.
+    // Errors after the exit code are harmless: all output has been received.
     if (exitCode === undefined) throw session.failure ?? error;
   } finally {
     session.close();
@@ -62,7 +62,7 @@ export async function runExec(
   }
   await session.written();
   if (exitCode !== undefined) return exitCode;
-  throw new ClusterError('UNAVAILABLE', 'the node ended the connection without an exit code');
+  throw new ClusterError('UNAVAILABLE', 'the node closed the connection without an exit code');
 }
 
 class Session {
@@ -70,7 +70,7 @@ class Session {
   readonly #send: (body: Body) => void;
   #window: SendWindow | undefined;
   #received: Readonly<Record<'output' | 'errors', ReceiveWindow>> | undefined;
-  /** One stream does not wait for the other. */
+  /** One write chain per stream, so that neither blocks the other. */
   readonly #writing = { output: Promise.resolve(), errors: Promise.resolve() };
   readonly #abort: () => void;
   failure: unknown;
@@ -115,7 +115,7 @@ class Session {
   }
 
   close(): void {
-    this.#window?.close(new ClusterError('CANCELLED', 'the program has ended'));
+    this.#window?.close(new ClusterError('CANCELLED', 'the program has exited'));
   }
 
   #fail(error: unknown): void {

@@ -8,14 +8,14 @@ import type { PackedFiles } from '#lib/archive-io';
 
 type Note = (text: string) => void;
 
-/** A tar archive of a local file or folder, once. NOT_FOUND. */
+/** A tar archive of a local file or folder, which can be read once. NOT_FOUND if the path does not exist. */
 export async function readLocal(
   path: string,
   followsLink: boolean,
   note: Note,
 ): Promise<PackedFiles> {
   const root = await RootFolder.open('/', 'inside');
-  // `resolve` removes the end, which has a meaning.
+  // `resolve` strips a trailing "/" or "/.", which is significant here.
   const end = /(?:^|\/)\.$|\/$/.test(path) ? (path.endsWith('.') ? '/.' : '/') : '';
   try {
     const files = await packFiles(root, `${resolve(path)}${end}`, { followsLink, note });
@@ -32,13 +32,13 @@ export async function readLocal(
 
 /** Unpacks what is written to it. */
 export interface LocalTarget {
-  /** Rejects with the error of the unpacking. */
+  /** Rejects if unpacking fails. */
   write(bytes: Uint8Array): Promise<void>;
   /** Resolves when everything is written. */
   end(): Promise<void>;
 }
 
-/** `path`: an existing folder, or a new name in one. NOT_FOUND. */
+/** `path`: an existing folder, or a new name in one. NOT_FOUND if the parent folder is missing. */
 export async function openLocal(
   path: string,
   keepsOwner: boolean,
@@ -49,7 +49,7 @@ export async function openLocal(
   const real = found === undefined ? resolve(path) : await realpath(path);
   const parent = isFolder ? real : dirname(real);
   const root = await RootFolder.open(parent, 'refused').catch((cause: unknown) => {
-    throw new ClusterError('NOT_FOUND', `${parent}: no such folder`, { cause });
+    throw new ClusterError('NOT_FOUND', `${parent}: no such directory`, { cause });
   });
   const name = isFolder ? '.' : `${basename(real)}${path.endsWith('/') ? '/' : ''}`;
   const unpack = await unpackFiles(root, name, { isStream: false, keepsOwner, note }).catch(

@@ -1,4 +1,4 @@
-/** A queue that is read by iterating over it. Its writers limit themselves. */
+/** A queue that is read by iterating over it. It is unbounded: writers do their own flow control. */
 export class Outbox<T> implements AsyncIterable<T> {
   #items: T[] = [];
   #isEnded = false;

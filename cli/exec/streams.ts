@@ -2,7 +2,7 @@ import type { TerminalSize } from '#proto';
 
 /** Standard input, output and error of tsctl, for programs in tasks. */
 export interface StandardStreams {
-  /** Bytes as they come; one reader. */
+  /** Raw bytes as they arrive; supports only one reader. */
   readonly input: AsyncIterable<Uint8Array>;
   readonly isInputTerminal: boolean;
   /** Resolves when there is room for more. */
@@ -10,7 +10,7 @@ export interface StandardStreams {
   /** The size of the terminal; 80x24 without one. */
   size(): TerminalSize;
   onResize(changed: () => void): void;
-  /** Passes on every key, Ctrl-C included, until `close`. */
+  /** Forwards every key, Ctrl-C included, until `close`. */
   makeRaw(): void;
   /** Restores the terminal, and stops reading. */
   close(): void;

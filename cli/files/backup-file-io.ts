@@ -6,7 +6,7 @@ import process from 'node:process';
 import { ClusterError, messageOf } from '#lib';
 import { readBackup } from '#proto/backup-io';
 import type { BackupRead } from '#proto/backup-io';
-import { asideOf, outputTarget, syncFolderOf, takeOver } from './output-file-io.ts';
+import { temporaryPathOf, outputTarget, syncFolderOf, copyOwnerAndMode } from './output-file-io.ts';
 import type { OutputTarget } from './output-file-io.ts';
 
 export interface BackupFile extends BackupRead {
@@ -43,25 +43,25 @@ export async function saveBackup(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<BackupFile> {
-  let aside: string | undefined;
+  let temporary: string | undefined;
   try {
     const target = outputTarget(path);
     if (target.kind === 'stream') return await streamBackup(target, chunks);
-    aside = asideOf(target.path);
-    const file = await open(aside, 'wx', 0o600);
+    temporary = temporaryPathOf(target.path);
+    const file = await open(temporary, 'wx', 0o600);
     try {
       for await (const chunk of chunks) await file.writeFile(chunk);
       await file.sync();
     } finally {
       await file.close();
     }
-    const checked = await checkBackup(aside);
-    takeOver(aside, target.present, true);
-    await rename(aside, target.path);
+    const checked = await checkBackup(temporary);
+    copyOwnerAndMode(temporary, target.present, true);
+    await rename(temporary, target.path);
     syncFolderOf(target.path);
     return checked;
   } catch (error) {
-    if (aside !== undefined) await rm(aside, { force: true });
+    if (temporary !== undefined) await rm(temporary, { force: true });
     throw failed(path, error);
   }
 }
@@ -79,7 +79,7 @@ async function streamBackup(
   }
 }
 
-/** Writes to standard output and verifies the data on the way. The reader of a pipe does not see the result. */
+/** Writes to standard output and verifies the data while writing. The reader of a pipe does not see the result. */
 export function pipeBackup(chunks: AsyncIterable<Uint8Array>): Promise<BackupFile> {
   return checkedOnTheWay(chunks, async (chunk) => {
     if (!process.stdout.write(chunk)) await once(process.stdout, 'drain');

@@ -16,7 +16,7 @@ export type OutputTarget =
   /** A regular or missing file, replaced by renaming a temporary one. `path` has its links resolved. */
   | { readonly kind: 'file'; readonly path: string; readonly present: Stats | undefined };
 
-/** The limit of the kernel. */
+/** The kernel's limit. */
 const linksMax = 40;
 
 function ignoring<T>(code: string, look: () => T): T | undefined {
@@ -62,7 +62,7 @@ export function openStream({ path, descriptor }: OutputTarget & { kind: 'stream'
 }
 
 /** Path of the temporary file for `path`, unique to this process. */
-export function asideOf(path: string): string {
+export function temporaryPathOf(path: string): string {
   return `${path}.part-${process.pid}`;
 }
 
@@ -70,14 +70,18 @@ export function asideOf(path: string): string {
  * Gives the temporary file the owner and mode of the file that it replaces. A secret is never readable by others, nor by
  * the group if the owner could not be kept.
  */
-export function takeOver(aside: string, present: Stats | undefined, isSecret: boolean): void {
+export function copyOwnerAndMode(
+  temporary: string,
+  present: Stats | undefined,
+  isSecret: boolean,
+): void {
   if (present === undefined) return;
   const { mode, uid, gid } = present;
-  const own = statSync(aside);
+  const own = statSync(temporary);
   const isSameOwner = own.uid === uid && own.gid === gid;
-  const isOwned = isSameOwner || ignoring('EPERM', () => (chownSync(aside, uid, gid), true));
+  const isOwned = isSameOwner || ignoring('EPERM', () => (chownSync(temporary, uid, gid), true));
   const kept = isSecret ? (isOwned === true ? 0o770 : 0o700) : 0o777;
-  chmodSync(aside, mode & kept);
+  chmodSync(temporary, mode & kept);
 }
 
 /** Syncs the directory, which makes a rename durable. */
@@ -107,15 +111,15 @@ export function writeOutputFile(
     }
     return;
   }
-  const aside = asideOf(path);
+  const temporary = temporaryPathOf(path);
   try {
-    // Always a new file, whose mode is its own: not one that others have made, or that a killed process has left.
-    rmSync(aside, { force: true });
-    writeFileSync(aside, text, { flag: 'wx', mode: isSecret ? 0o600 : 0o666, flush: true });
-    takeOver(aside, target.present, isSecret);
-    renameSync(aside, path);
+    // Always create a new file, to control its mode: never reuse one from another user or a killed process.
+    rmSync(temporary, { force: true });
+    writeFileSync(temporary, text, { flag: 'wx', mode: isSecret ? 0o600 : 0o666, flush: true });
+    copyOwnerAndMode(temporary, target.present, isSecret);
+    renameSync(temporary, path);
   } catch (error) {
-    rmSync(aside, { force: true });
+    rmSync(temporary, { force: true });
     throw error;
   }
   syncFolderOf(path);

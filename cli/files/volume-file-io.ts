@@ -6,13 +6,13 @@ import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { ClusterError, messageOf } from '#lib';
-import { asideOf, outputTarget, syncFolderOf, takeOver } from './output-file-io.ts';
+import { temporaryPathOf, outputTarget, syncFolderOf, copyOwnerAndMode } from './output-file-io.ts';
 
 /** Below the API limit of 1 MiB per chunk. */
 const chunkBytes = 512 << 10;
 const gzipMagic = Buffer.from([0x1f, 0x8b]);
 
-/** A regular file is complete, or is not changed. Only its owner can read it. Returns the size of the archive. */
+/** A regular file is replaced atomically, and only its owner can read it. Returns the size of the archive. */
 export async function saveArchive(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
@@ -35,21 +35,21 @@ export async function saveArchive(
     await pipeline(source, packer, createWriteStream(target.path, { flags: 'a' }));
     return bytes;
   }
-  const aside = asideOf(target.path);
+  const temporary = temporaryPathOf(target.path);
   try {
-    await pipeline(source, packer, createWriteStream(aside, { flags: 'wx', mode: 0o600 }));
-    const file = await open(aside, 'r+');
+    await pipeline(source, packer, createWriteStream(temporary, { flags: 'wx', mode: 0o600 }));
+    const file = await open(temporary, 'r+');
     try {
       await file.sync();
     } finally {
       await file.close();
     }
-    takeOver(aside, target.present, true);
-    await rename(aside, target.path);
+    copyOwnerAndMode(temporary, target.present, true);
+    await rename(temporary, target.path);
     syncFolderOf(target.path);
     return bytes;
   } catch (error) {
-    await rm(aside, { force: true });
+    await rm(temporary, { force: true });
     if (error instanceof ClusterError) throw error;
     throw new ClusterError('FAILED_PRECONDITION', `${path}: ${messageOf(error)}`, { cause: error });
   }
@@ -64,7 +64,7 @@ export async function* readArchive(path: string): AsyncGenerator<Uint8Array> {
   const iterator = (input as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   const first = await iterator.next();
   if (first.done === true)
-    throw new ClusterError('INVALID_ARGUMENT', `${path} is empty: give an archive of a volume`);
+    throw new ClusterError('INVALID_ARGUMENT', `${path} is empty: specify a volume archive`);
   async function* whole(): AsyncGenerator<Buffer> {
     yield first.value as Buffer;
     yield* { [Symbol.asyncIterator]: () => iterator };

@@ -26,11 +26,11 @@ export const globalFlagsWithValue: ReadonlySet<string> = new Set([
 
 export function readGlobals(program: Command): void {
   program
-    .option('-H, --host <host>', 'address of the daemon: unix:///PATH or HOST:PORT')
+    .option('-H, --host <host>', 'daemon to connect to: unix:///PATH or HOST:PORT')
     .option('-c, --context <name>', 'name of the context to use')
-    .option('--tls-ca <file>', 'root CA certificate of the cluster, for HOST:PORT')
-    .option('--tls-cert <file>', 'client certificate, issued to a manager')
-    .option('--tls-key <file>', 'private key of the client certificate');
+    .option('--tls-ca <file>', 'cluster root CA certificate (required for HOST:PORT)')
+    .option('--tls-cert <file>', 'TLS client certificate, issued to a manager')
+    .option('--tls-key <file>', 'TLS client private key');
 }
 
 export interface TargetEnv {
@@ -65,7 +65,7 @@ function contextTarget(context: Context): Target {
   return context.name === defaultContextName ? target : { ...target, context: context.name };
 }
 
-/** Validates the address. `source` says in errors where it comes from. */
+/** Validates the address. `source` names its origin in errors. */
 export function toTarget(source: string, host: string, tls?: TlsFiles): Target {
   const isUnix = /^unix:\/\/\/.+/.test(host);
   const port = Number(/^[^\s/]+:(\d{1,5})$/.exec(host)?.[1]);

@@ -12,7 +12,7 @@ export function addExamples(command: Command, examples: readonly string[]): void
   command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);
 }
 
-/** --format and --quiet, which every list has. `printed`: by --quiet. */
+/** --format and --quiet, which every list has. `printed`: what --quiet prints. */
 export function addListFlags(
   command: Command,
   examples: readonly string[],
@@ -22,7 +22,7 @@ export function addListFlags(
   addExamples(command, examples);
 }
 
-/** Parser of a repeatable flag: collects its values in order. */
+/** Parser for a repeatable flag: collects its values in order. */
 export function collect(value: string, previous: readonly string[] | undefined): string[] {
   return [...(previous ?? []), value];
 }

@@ -27,7 +27,7 @@ function parse(text: string): v.InferOutput<typeof answerSchema> | undefined {
 }
 
 /** The last line that the helper printed, except for lines that may contain credentials. */
-function lastWords(stdout: string, stderr: string): string {
+function lastSafeLine(stdout: string, stderr: string): string {
   const lines = `${stderr}\n${stdout}`.split('\n').map((line) => line.trim());
   const text = lines.findLast((line) => line !== '' && !/[{}"]/.test(line)) ?? '';
   return text.slice(0, 200).replaceAll(/\p{Cc}/gu, ' ');
@@ -60,7 +60,7 @@ export function askHelper(
   if (code === 'ETIMEDOUT') throw failed(`timed out after ${deadlineMs / 1_000} s`);
   if (code !== undefined) throw failed(`cannot be run: ${code}`);
   if (done.status !== 0) {
-    const words = lastWords(done.stdout, done.stderr);
+    const words = lastSafeLine(done.stdout, done.stderr);
     if (/credentials not found/i.test(done.stdout)) return undefined;
     throw failed(`failed: ${words || `exit status ${done.status ?? done.signal}`}`);
   }

@@ -31,7 +31,7 @@ export async function showImageProgress(
   for await (const progress of answers) {
     const node = progress.nodeHostname || progress.nodeId;
     if (progress.error !== '') failed.set(node, progress.error);
-    // After a transfer that began again.
+    // The node succeeded after the transfer was restarted.
     else if (progress.isDone) failed.delete(node);
     if (isQuiet) continue;
     const line = truncated(imageLine(progress), cli.terminal.columns - 1);

@@ -31,7 +31,7 @@ function readConfig(path: string, missing: (cause: unknown) => ClusterError): Do
   try {
     value = JSON.parse(text);
   } catch (error) {
-    // Without the part of the text that the message may quote: it has credentials.
+    // Strip the file content that the message may quote, because it contains credentials.
     throw malformed(`not valid JSON: ${messageOf(error).replace(/, [."][^]*$/, '')}`);
   }
   const config = parseDockerConfig(value);
@@ -60,7 +60,7 @@ export function dockerLogin(registry: string, env: Env): RegistryAuth {
   throw missing();
 }
 
-/** Public images need no credentials: `missing` gets the reason if there are none for the image of the service. */
+/** Public images need no credentials: if there are none for the service's image, `missing` is called with the reason. */
 export function withRegistryAuth(
   spec: ServiceSpec,
   env: Env,
@@ -94,7 +94,7 @@ export function withRegistryAuth(
   }));
 }
 
-/** For one service: a warning says that its image has no credentials. */
+/** For a single service: prints a warning if there are no credentials for its image. */
 export function withOwnLogin(
   { env, terminal }: Pick<Cli, 'env' | 'terminal'>,
   spec: ServiceSpec,

@@ -1,4 +1,4 @@
-/** Transfers of images begin again if the connection or the leader is lost on the way. */
+/** Restarts an image transfer if the connection or the leader is lost during it. */
 import { ClusterError, sleep } from '#lib';
 import { ControlService } from '#proto';
 import type { ImageProgress } from '#proto';
@@ -9,9 +9,9 @@ import { isLost, isTransient, reconnectDelayMs, reconnectMax } from '../client/r
 const repeatsMax = 3;
 
 export interface Transfer {
-  /** What is done again, as in "sending web.tar". */
+  /** The action to retry, for messages, e.g. "sending web.tar". */
   readonly what: string;
-  /** Why it cannot be done again, if so. */
+  /** Set if it cannot be retried, with the reason. */
   readonly onlyOnce?: string | undefined;
   readonly run: () => AsyncIterable<ImageProgress>;
 }
@@ -21,7 +21,7 @@ export async function* repeatedTransfer(
   connection: Connection,
   { what, onlyOnce, run }: Transfer,
 ): AsyncGenerator<ImageProgress> {
-  // A daemon that cannot be reached at all is reported at once.
+  // A daemon that cannot be reached at all is reported immediately.
   await reach(cli, connection, 1);
   for (let repeats = 0; ; repeats++) {
     try {
@@ -48,7 +48,7 @@ async function reach(cli: Cli, connection: Connection, triesMax: number): Promis
       await connection.call(ControlService.getCluster, {}, { signal: cli.signal });
       return;
     } catch (error) {
-      // Any other answer comes from a leader too.
+      // Any other error also means that a leader responded.
       if (!isTransient(error)) return;
       if (tries === triesMax) throw error;
     }

@@ -29,7 +29,7 @@ export function cgroupMounts(): string[] {
 const groupDirs = (path: string): string[] =>
   cgroupMounts().map((mount) => `${mount}/${cgroupRoot}/${path}`);
 
-/** In version 1, a new cpuset is empty and accepts no processes: copy the one of the parent. */
+/** In version 1, a new cpuset is empty and accepts no processes: copy the parent's. */
 function fillCpuset(dir: string): void {
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     const path = `${dir}/${file}`;

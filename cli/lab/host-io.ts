@@ -79,11 +79,11 @@ export async function bootHost(root: string, lab: LabState, host: number): Promi
     mkdirSync(dir, { recursive: true });
   writeFileSync(paths.init, initScript);
   startInit(root, lab, host, makeHostGroups(lab.name, name));
-  const pid = await waitFor(`${name} does not start (see ${paths.dir}/init.log)`, 20_000, () =>
+  const pid = await waitFor(`${name} did not start (see ${paths.dir}/init.log)`, 20_000, () =>
     initPid(lab.name, host),
   );
   await connectHost(lab, host, pid);
-  await waitFor(`${name} does not start (see ${paths.dir}/init.log)`, 20_000, () =>
+  await waitFor(`${name} did not start (see ${paths.dir}/init.log)`, 20_000, () =>
     existsSync(`${paths.run}/lab/booted`) ? true : undefined,
   );
 }

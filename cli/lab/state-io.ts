@@ -99,7 +99,7 @@ export function claimLab(root: string, name: string): number {
     if (claimIndex(`${claimsDir(root)}/${index}`, root, name)) return index;
   throw new ClusterError(
     'LIMIT_EXCEEDED',
-    `the limit of ${labCountMax} labs is reached: see 'tsctl lab ls'`,
+    `the limit of ${labCountMax} labs has been reached: see 'tsctl lab ls'`,
   );
 }
 

@@ -39,7 +39,7 @@ export function addNameArgument(command: Command): Command {
   return addNameFlag(command).argument('[NAME]', 'same as --name');
 }
 
-/** With neither --name nor a lab of the default name, that of the current context. */
+/** Falls back to the current context's lab if --name is not given and no lab has the default name. */
 export function currentLab(
   { labRoot, contexts }: Pick<Cli, 'labRoot' | 'contexts'>,
   command: Command,
@@ -51,11 +51,11 @@ export function currentLab(
   return !isFlagSet && !exists(name) && exists(current) ? current : name;
 }
 
-/** `argument`: of `addNameArgument`. */
+/** `argument`: the value of the argument from `addNameArgument`. */
 export function chosenLab(command: Command, argument: string | undefined): string {
   const { name } = command.opts<NameOption>();
   const isFlagSet = command.getOptionValueSource('name') === 'cli';
   if (argument !== undefined && isFlagSet && argument !== name)
-    throw new UsageError(`two names for one lab: '${argument}' and --name '${name}'`);
+    throw new UsageError(`conflicting lab names: '${argument}' and --name '${name}'`);
   return argument ?? name;
 }

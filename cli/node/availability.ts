@@ -6,7 +6,10 @@ import { changeNode } from '../client/updates.ts';
 const done = {
   [Availability.ACTIVE]: ['uncordoned: it accepts new tasks', 'is not cordoned'],
   [Availability.PAUSE]: ['cordoned: it accepts no new tasks', 'is already cordoned'],
-  [Availability.DRAIN]: ['is draining: its tasks are moved to other nodes', 'is already draining'],
+  [Availability.DRAIN]: [
+    'is draining: its tasks are being moved to other nodes',
+    'is already draining',
+  ],
 } as const;
 
 const ignoring = [

@@ -11,9 +11,9 @@ import { listNodes, listTasks } from '../client/lists.ts';
 import { sortTasks, taskName } from '../service/task-list.ts';
 
 const pollMs = 500;
-/** Tasks that are listed by name; the others are only counted. */
+/** Maximum number of tasks to list by name; the others are only counted. */
 const namedMax = 20;
-/** The same in a line of progress. */
+/** The same limit for a progress line. */
 const namedInLineMax = 5;
 
 const nameOf = (node: Node): string => node.description?.hostname || node.id;

@@ -1,13 +1,13 @@
 /** Tables that fit into a terminal, so that their lines do not wrap. */
 import { cellWidth, columnGap, truncated } from './table.ts';
 
-/** Shortens a text to a number of cells. */
+/** Shortens a string to a number of cells. */
 type Shorten = (text: string, width: number) => string;
 
-/** Columns that may be shortened, by their headers; the first ones give way first. */
+/** Columns that may be shortened, by header, in the order in which they are shortened. */
 export type FlexibleColumns = Readonly<Record<string, Shorten>>;
 
-/** Less says nothing. */
+/** Narrower columns would be unreadable. */
 const widthMin = 16;
 
 /** Keeps the end, which has the tag of an image. */
@@ -23,7 +23,7 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** Without the last columns if they are empty, and with shorter texts, as far as `width` needs it. */
+/** Drops empty trailing columns, then shortens cells, as far as needed to fit `width`. */
 export function fitTable(
   { headers, rows }: Table,
   flexible: FlexibleColumns,
@@ -57,7 +57,7 @@ export function fitTable(
   };
 }
 
-/** Leaves out columns, in the order given, until the others fit with shortened texts. */
+/** Omits columns, in the order given, until the rest fit with shortened cells. */
 export function omitColumns(
   table: Table,
   flexible: FlexibleColumns,

@@ -54,7 +54,7 @@ const headerFunctions: TemplateFunctions = {
   ...{ lower: sameText, upper: sameText, title: sameText },
 };
 
-/** A template that a user gave; `table ...` puts columns (divided by `\t`) under headers. */
+/** A user-supplied template; `table ...` puts columns (separated by `\t`) under headers. */
 export class OutputTemplate {
   readonly #template: Template;
   readonly #headers: Template | undefined;

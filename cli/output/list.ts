@@ -11,20 +11,20 @@ export const listFormats = ['table', 'json', 'name'] as const;
 export interface ListOptions {
   readonly format?: string;
   readonly quiet?: boolean;
-  /** False: texts stay complete in a terminal, too. */
+  /** False: never truncate cells, even in a terminal. */
   readonly trunc?: boolean;
 }
 
 export interface Listing<T> {
   /** Templates have a field for each column: "MANAGER STATUS" is `.ManagerStatus`, "NETWORK ID" is `.ID`. */
   readonly headers: readonly string[];
-  /** Those fields, if their names do not follow from the headers. */
+  /** Template field names, if they cannot be derived from the headers. */
   readonly fieldNames?: readonly string[];
   readonly items: readonly T[];
   readonly row: (item: T) => readonly string[];
   /** Columns that are shortened if the table is wider than the terminal. */
   readonly flexible?: FlexibleColumns;
-  /** Columns that are left out, in this order, if that is not enough. */
+  /** Columns that are omitted, in this order, if that is not enough. */
   readonly omissible?: readonly string[];
   /** Printed by `--quiet`. */
   readonly id: (item: T) => string;
@@ -35,7 +35,7 @@ export interface Listing<T> {
   readonly fields?: Readonly<Record<string, (item: T) => unknown>>;
 }
 
-/** "ManagerStatus" of "MANAGER STATUS". */
+/** "ManagerStatus" from "MANAGER STATUS". */
 function fieldName(head: string): string {
   if (/(?:^| )ID$/.test(head)) return 'ID';
   const words = head.split(' ');
@@ -44,7 +44,7 @@ function fieldName(head: string): string {
     .join('');
 }
 
-/** "CREATED AT" of "CreatedAt". */
+/** "CREATED AT" from "CreatedAt". */
 const headerOf = (field: string): string =>
   field.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toUpperCase();
 

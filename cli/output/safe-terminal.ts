@@ -1,12 +1,12 @@
-/** Keeps text that others wrote from controlling the terminal: names, labels and errors may contain escape sequences. */
+/** Keeps untrusted text from controlling the terminal: names, labels and errors may contain escape sequences. */
 import type { Terminal } from '../cli.ts';
 
 /** Without control characters other than line feeds and tabs. */
 export const printable = (text: string): string => text.replace(/(?![\n\t])\p{Cc}/gu, ' ');
 
 /**
- * Text is written without control characters, bytes as they are: output of programs, and sequences of `tsctl` itself. What
- * scripts read from standard output is not changed.
+ * Strips control characters from strings. Bytes pass through unchanged: they are program output or tsctl's own escape
+ * sequences. Standard output is not filtered when it is not a terminal.
  */
 export function safeTerminal(terminal: Terminal): Terminal {
   return {
@@ -25,7 +25,7 @@ export function redrawn(drawnCount: number, lines: readonly string[]): Uint8Arra
   );
 }
 
-/** Draws `lines` from the top of a terminal with this many rows; the last one says how many do not fit. */
+/** Draws `lines` from the top of a terminal with this many rows; if they overflow, the last line says by how many. */
 export function screen(lines: readonly string[], rows: number): Uint8Array {
   const room = rows - 1;
   const isFitting = lines.length <= room;

@@ -16,15 +16,15 @@ export function createCommand(kind: FileKind): CommandModule {
       command
         .description(
           kind === 'secret'
-            ? 'The cluster stores it encrypted, and never shows it again.'
-            : "Unlike a secret, it can be read with 'tsctl config inspect'.",
+            ? 'The secret is stored encrypted, and its content is never shown again.'
+            : "Unlike a secret, a config can be read back with 'tsctl config inspect'.",
         )
         .argument('<NAME>', `name of the new ${kind}`)
-        .argument('<FILE>', 'file with the content, or - for standard input')
+        .argument('<FILE>', "file to read the content from, or '-' for standard input")
         .option('-l, --label <key=value>', `${kind} label (repeatable)`, collect)
         .option(
           '--template-driver <driver>',
-          'expand the content for each task, as in {{.Task.Slot}}: golang',
+          'template driver (golang); expands placeholders such as {{.Task.Slot}} for each task',
         );
       addExamples(
         command,

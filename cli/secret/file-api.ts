@@ -6,7 +6,7 @@ import type { Printable } from '../output/format.ts';
 
 export type FileKind = 'secret' | 'config';
 
-/** `data` is empty in a secret that was read. */
+/** `data` is empty in a secret returned by the API. */
 export type StoredFile = Secret & Config;
 
 interface Used {

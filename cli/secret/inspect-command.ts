@@ -19,7 +19,7 @@ export function inspectCommand(kind: FileKind): CommandModule {
         .description(
           kind === 'secret'
             ? 'The content of a secret is never shown.'
-            : 'The field data has the content in base64; --pretty prints it as text.',
+            : "The 'data' field is base64-encoded; use --pretty to print the content as text.",
         )
         .argument(`<${kind.toUpperCase()}...>`, `names or IDs of ${kind}s`)
         .option('--pretty', 'print the information in a human-friendly format');

@@ -9,10 +9,10 @@ export function rotateCommand(kind: FileKind): CommandModule {
     configure(command, cli) {
       command
         .description(
-          `Services that use the ${kind} are updated by their own update settings. The earlier content is removed when no task needs it. What belongs together, as a certificate and its key, changes in one step if it is in one ${kind}, or with 'stack deploy'.`,
+          `Services that use the ${kind} are updated according to their own update settings. The old content is removed once no task uses it. To change related data in one step, such as a certificate and its key, put it in a single ${kind} or use 'stack deploy'.`,
         )
         .argument(`<${kind.toUpperCase()}>`, `name or ID of the ${kind}`)
-        .argument('<FILE>', 'file with the new content, or - for standard input');
+        .argument('<FILE>', "file to read the new content from, or '-' for standard input");
       addExamples(command, [
         kind === 'secret'
           ? 'tsctl secret rotate db-password password.txt'

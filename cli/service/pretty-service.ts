@@ -1,4 +1,4 @@
-/** The output of `service inspect --pretty`, in the order of docker. */
+/** The output of `service inspect --pretty`, in docker's order. */
 import { FailureActionNames, MountKindNames, filesOf } from '#proto';
 import { RestartConditionNames, UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
 import type {
@@ -65,8 +65,8 @@ function containerSection(service: Service): string[] {
       ...runtimeLines(container),
       ['Health check', healthWord(container.health)],
       ['Readiness check', healthWord(container.readiness)],
-      ...container.postStart.map(({ command }): Line => ['After the start', command.join(' ')]),
-      ...container.preStop.map(({ command }): Line => ['Before the stop', command.join(' ')]),
+      ...container.postStart.map(({ command }): Line => ['Post-start hook', command.join(' ')]),
+      ...container.preStop.map(({ command }): Line => ['Pre-stop hook', command.join(' ')]),
       ['Stop signal', container.stopSignal],
       [
         'Stop grace period',
@@ -76,7 +76,7 @@ function containerSection(service: Service): string[] {
         (mount): Line => [
           'Mount',
           `${mount.target} (${word(MountKindNames, mount.kind)} ${mount.source}` +
-            `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', not filled' : ''}${mount.isReadOnly ? ', read-only' : ''})`,
+            `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''})`,
         ],
       ),
       ...filesOf(container).map(
@@ -116,7 +116,7 @@ function testWord(test: HealthCheck['test']): string {
     case 'isDisabled':
       return 'disabled';
     default:
-      return 'of the image';
+      return 'from the image';
   }
 }
 

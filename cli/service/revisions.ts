@@ -9,7 +9,7 @@ import type { Described } from '../output/yaml-diff.ts';
 import { withNames } from './flags/network-lists.ts';
 import { imageWithDigest } from './image-digest.ts';
 
-/** A revision as it is shown: without what rollbacks do not restore, and with names instead of IDs. */
+/** A revision for display: without the fields that rollbacks do not restore, and with names instead of IDs. */
 export interface ShownRevision {
   readonly revision: ServiceRevision;
   readonly spec: ServiceSpec;
@@ -17,7 +17,7 @@ export interface ShownRevision {
 
 export const numberOf = ({ revision }: ShownRevision): number => revision.info?.number ?? 1;
 
-/** Newest first; the first one is the present spec. */
+/** Newest first; the first one is the current spec. */
 export async function listRevisions(
   connection: Connection,
   ref: string,
@@ -78,7 +78,7 @@ function fieldsOf({ spec }: ShownRevision): Fields {
   return { ...service, ...ofTask, ...first, ...(others.length > 0 ? { containers: others } : {}) };
 }
 
-/** Names of the fields that differ, as in "image, env". */
+/** Names of the fields that differ, e.g. "image, env". */
 export function changedFields(before: ShownRevision, after: ShownRevision): readonly string[] {
   const [old, next] = [fieldsOf(before), fieldsOf(after)];
   return [...new Set([...Object.keys(next), ...Object.keys(old)])].filter(

@@ -1,4 +1,4 @@
-/** Parses the YAML description of a cluster for `simulate`: nodes with their size, services by the flags of `service create`. */
+/** Parses the YAML cluster description for `simulate`: nodes with their sizes, and services in service file format. */
 import {
   Availability,
   DescribedCluster,
@@ -29,7 +29,7 @@ const defaultMemoryBytes = 8 * 1024 ** 3;
 
 export interface ClusterFile {
   readonly cluster: DescribedCluster;
-  /** For errors of the manager, which also validates the services. */
+  /** For errors from the manager, which also validates the services. */
   readonly locations: Locations;
 }
 

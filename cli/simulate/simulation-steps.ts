@@ -8,7 +8,7 @@ import { parseInteger } from '../flags/parse/integer.ts';
 import { parseFields, parseLabel, splitPair } from '../flags/parse/key-value.ts';
 import { replicasMax } from '../service/flags/setting.ts';
 
-/** The limit of the API. */
+/** The API limit. */
 const nodesMax = 10_000;
 
 /** Adds the flags to the command. The returned list is filled when the command line is parsed. */
@@ -22,17 +22,15 @@ export function addStepFlags(command: Command): readonly SimulationStep[] {
   };
   add('--drain <node>', 'drain a node', (drain) => ({ step: { kind: 'drain', drain } }));
   add('--remove <node>', 'remove a node', (remove) => ({ step: { kind: 'remove', remove } }));
-  add('--lose <label=value>', 'lose all nodes with a label, as in zone=a', (lose) => {
+  add('--lose <label=value>', 'simulate losing all nodes with a label, e.g. zone=a', (lose) => {
     const [key, value] = splitPair(lose);
     if (key === '' || value === '')
-      throw new UsageError(
-        `--lose '${lose}': use LABEL=VALUE, as in zone=a or node.hostname=host1`,
-      );
+      throw new UsageError(`--lose '${lose}': use LABEL=VALUE, e.g. zone=a or node.hostname=host1`);
     return { step: { kind: 'lose', lose } };
   });
   add(
     '--add-nodes <n,...>',
-    'add N nodes: N[,cpu=CPUS][,memory=BYTES][,label=KEY=VALUE] (default size: that of the largest node)',
+    'add N nodes: N[,cpu=CPUS][,memory=BYTES][,label=KEY=VALUE] (default size: same as the largest node)',
     parseAddedNodes,
   );
   add('--scale <service=n>', 'scale a service', (text) => {

@@ -1,4 +1,4 @@
-/** The output of `tsctl stats`, with the columns and template fields of docker's. */
+/** The output of `tsctl stats`, with docker's columns and template fields. */
 import { shortId } from '#lib';
 import { TaskStats, toJson } from '#proto';
 import type { Cli } from '../cli.ts';

@@ -3,7 +3,7 @@ import type { TaskStats } from '#proto';
 
 export interface TaskUsage {
   readonly stats: TaskStats;
-  /** 100 = one processor. Undefined until it was read twice. */
+  /** 100 = one CPU. Undefined until there are two readings. */
   readonly cpuPercent: number | undefined;
 }
 

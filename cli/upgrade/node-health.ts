@@ -1,4 +1,4 @@
-/** Whether a node works after its upgrade. Pure. */
+/** Whether a node is healthy after its upgrade. Pure. */
 import { NodeState, TaskState } from '#proto';
 import type { GetClusterStatusResponse, Node, Task } from '#proto';
 import { taskName } from '../service/task-list.ts';
@@ -18,7 +18,7 @@ export function whyNotBack(
 ): string | undefined {
   if (node === undefined) return 'it has left the cluster';
   if (node.status?.state !== NodeState.READY)
-    return `its tesserad does not respond (${node.status?.message || 'not ready'})`;
+    return `its tesserad is not responding (${node.status?.message || 'not ready'})`;
   const running = node.description?.tesseraVersion ?? '';
   if (running !== version) return `its tesserad still has version ${running || 'unknown'}`;
   if (status.votersReached < status.voters || status.leaderNodeId === '')

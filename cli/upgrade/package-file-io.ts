@@ -31,7 +31,7 @@ export async function openPackage(path: string): Promise<PackageFile> {
   }
   const fields = await fieldsOf(path);
   const [name, version = '', architecture = ''] = fields;
-  if (name !== 'tessera') throw invalid(`${path} is not a package of Tessera, but of '${name}'`);
+  if (name !== 'tessera') throw invalid(`${path} is not a Tessera package: its name is '${name}'`);
   const chunks = (): AsyncIterable<Uint8Array> =>
     createReadStream(path, { highWaterMark: chunkBytes });
   const hash = createHash('sha256');

@@ -14,7 +14,7 @@ export interface PlannedNode {
   /** Empty if unknown. */
   readonly version: string;
   readonly action: UpgradeAction;
-  /** What to do next, for people. */
+  /** The next step, in human-readable form. */
   readonly next: string;
 }
 
@@ -26,7 +26,7 @@ export interface UpgradePlan {
 
 export interface UpgradeTarget {
   readonly version: string;
-  /** Of the package; undefined = any. */
+  /** The package's architecture; undefined = any. */
   readonly architecture?: string;
 }
 
@@ -49,7 +49,7 @@ export function newestVersion(nodes: readonly Node[]): string {
   return versions.toSorted(compareDebianVersions).at(-1) ?? '';
 }
 
-/** `target`: default the newest version of a node. */
+/** `target` defaults to the newest version in the cluster. */
 export function planUpgrade(nodes: readonly Node[], target?: UpgradeTarget): UpgradePlan {
   const wanted = target ?? { version: newestVersion(nodes) };
   const planned = nodes.map((node) => plannedNode(node, wanted));
@@ -96,13 +96,13 @@ function manualStep(method: UpgradeMethod, file: string): string {
   }
 }
 
-/** Nodes of a role are complete before the next role begins, except workers that are down. */
+/** All nodes of one role are upgraded before the next role starts, except workers that are down. */
 export function nextStep({ nodes }: UpgradePlan): UpgradeStep {
   for (const role of order) {
     const open = nodes.filter((node) => node.role === role && node.action !== 'none');
     const install = open.find(({ action }) => action === 'install');
     const isHeld = role !== 'worker' && open.some(({ action }) => action === 'start');
-    // A manager that restarts while another one is down may cost the quorum.
+    // Restarting a manager while another one is down could lose quorum.
     if (install !== undefined && !isHeld) return { kind: 'install', node: install };
     const blocking = open.filter(({ action }) =>
       isHeld ? action === 'start' : action === 'manual',

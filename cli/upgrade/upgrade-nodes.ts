@@ -1,4 +1,4 @@
-/** Upgrades one node after the other, and stops at the first problem. */
+/** Upgrades one node at a time, and stops at the first problem. */
 import { ClusterError, hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
 import { ControlService, UpgradeNodeHeader, UpgradeNodeRequest, UpgradePackage } from '#proto';
@@ -12,12 +12,12 @@ import type { PackageFile } from './package-file-io.ts';
 import { nextStep, planUpgrade } from './plan.ts';
 import type { PlannedNode } from './plan.ts';
 
-/** How long a node may take until it works with the new version. */
+/** How long a node may take to become healthy on the new version. */
 const backDeadlineMs: Ms = 180_000;
-/** After a failed attempt: for an election, and until the node has connected to the new leader. */
+/** How long to retry after a failed attempt: enough for an election and for the node to connect to the new leader. */
 const connectDeadlineMs: Ms = 30_000;
 const pollMs: Ms = 500;
-/** How long it must work before the next node is upgraded: a tesserad that keeps failing is READY now and then. */
+/** How long a node must stay healthy before the next one is upgraded: a crash-looping tesserad is briefly READY. */
 const stableMs: Ms = 3_000;
 
 const isBroken = (error: unknown): boolean => isTransient(error) || isLost(error);
@@ -35,11 +35,11 @@ export class NodeUpgrades {
     this.#allowsOlder = allowsOlder;
   }
 
-  /** Continues after an earlier run: nodes with the version of the package are skipped. */
+  /** Resumes an earlier run: nodes that already have the package's version are skipped. */
   async run(): Promise<void> {
     const { version } = this.#file;
     for (;;) {
-      const nodes = await this.#persistently(() => listNodes(this.#connection));
+      const nodes = await this.#withRetries(() => listNodes(this.#connection));
       const step = nextStep(planUpgrade(nodes, this.#file));
       if (step.kind === 'blocked')
         throw new ClusterError(
@@ -62,7 +62,7 @@ export class NodeUpgrades {
   async #upgrade(node: PlannedNode): Promise<void> {
     const { clock } = this.#cli;
     const startMs = clock.monotonic();
-    const before = runningTasks(await this.#persistently(() => this.#tasksOf(node)));
+    const before = runningTasks(await this.#withRetries(() => this.#tasksOf(node)));
     try {
       this.#print(`${node.hostname}: ${node.version} -> ${this.#file.version}`);
       await this.#install(node);
@@ -72,7 +72,7 @@ export class NodeUpgrades {
       throw new ClusterError(
         'FAILED_PRECONDITION',
         `${node.hostname} was not upgraded: ${messageOf(error)}. The remaining nodes were not changed. ` +
-          'Repair it, then run this command again to continue',
+          'Fix the problem, then run this command again to continue',
         { cause: error },
       );
     }
@@ -81,8 +81,8 @@ export class NodeUpgrades {
   }
 
   /**
-   * Tries again while there is no leader, or the node has not connected to a new one, and if the connection was lost during
-   * the upload, which may take minutes.
+   * Retries while there is no leader or the node has not connected to the new one, and if the connection was lost
+   * during the upload, which may take minutes.
    */
   async #install(node: PlannedNode): Promise<void> {
     const { clock, signal } = this.#cli;
@@ -94,7 +94,7 @@ export class NodeUpgrades {
         return;
       } catch (error) {
         until ??= clock.monotonic() + connectDeadlineMs;
-        // The node is still busy with the former upload, or installs it.
+        // The node is still busy with the previous upload, or is installing it.
         const isBusy = wasLost && hasCode(error, 'FAILED_PRECONDITION');
         if (!(isBroken(error) || isBusy) || clock.monotonic() > until) throw error;
         if (hasCode(error, 'NOT_LEADER')) this.#print(`${node.hostname}: leadership handed over`);
@@ -106,12 +106,12 @@ export class NodeUpgrades {
   }
 
   async #hasPackage({ id }: PlannedNode): Promise<boolean> {
-    const nodes = await this.#persistently(() => listNodes(this.#connection));
+    const nodes = await this.#withRetries(() => listNodes(this.#connection));
     const version = nodes.find((node) => node.id === id)?.description?.tesseraVersion;
     return version === this.#file.version;
   }
 
-  /** Resolves when the node installs the package. */
+  /** Resolves once the node has started installing the package. */
   async #send(node: PlannedNode): Promise<void> {
     let isInstalling = false;
     try {
@@ -157,7 +157,7 @@ export class NodeUpgrades {
         );
       await sleep(clock, pollMs, signal);
     }
-    const lost = lostTasks(before, await this.#persistently(() => this.#tasksOf(node)));
+    const lost = lostTasks(before, await this.#withRetries(() => this.#tasksOf(node)));
     if (lost.length > 0)
       throw new ClusterError(
         'FAILED_PRECONDITION',
@@ -181,8 +181,8 @@ export class NodeUpgrades {
     return listTasks(this.#connection, { nodeRef: node.id, includeHistory: true });
   }
 
-  /** While managers restart there may be no leader, and this one may not answer. */
-  async #persistently<T>(read: () => Promise<T>): Promise<T> {
+  /** While managers restart there may be no leader, and the connected manager may not respond. */
+  async #withRetries<T>(read: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await read();

@@ -11,7 +11,7 @@ export interface BackupOptions {
   readonly backupSecret?: string;
 }
 
-/** A place in an S3-compatible store. */
+/** Whether `text` is a location in an S3-compatible store. */
 export const isStoreUrl = (text: string): boolean => text.startsWith('s3://');
 
 export interface StoreOptions {
@@ -19,9 +19,9 @@ export interface StoreOptions {
 }
 
 export const storeHelp = `
-For s3:// the node with the data writes the archive into the store. The secret
-has lines as in the credentials file of AWS: aws_access_key_id=...,
-aws_secret_access_key=..., region=..., and for other stores than AWS
+With s3://, the node that holds the volume uploads the archive. The secret uses
+the format of an AWS credentials file, with the lines aws_access_key_id=...,
+aws_secret_access_key=..., region=..., and, for stores other than AWS,
 endpoint_url=https://HOST.`;
 
 const keepDefault = 7;
@@ -29,10 +29,13 @@ const keepMax = 10_000;
 
 export function addBackupFlags(command: Command): void {
   command
-    .option('--backup-every <duration>', 'time between backups, as in 24h')
+    .option('--backup-every <duration>', 'time between backups, e.g. 24h')
     .option('--backup-keep <n>', `number of backups to keep (default ${keepDefault})`)
-    .option('--backup-to <node:/path>', 'folder of a node for the backups, or s3://BUCKET/FOLDER')
-    .option('--backup-secret <secret>', 'secret with the credentials for s3://');
+    .option(
+      '--backup-to <node:/path>',
+      'backup destination: a directory on a node, or s3://BUCKET/FOLDER',
+    )
+    .option('--backup-secret <secret>', 'secret containing the S3 credentials');
 }
 
 /** The policy after the flags are applied to `present`; undefined = no backups. */

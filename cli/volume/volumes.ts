@@ -23,7 +23,7 @@ export async function hostnamesOf(connection: Connection): Promise<ReadonlyMap<s
   return new Map(nodes.map(({ id, description }) => [id, description?.hostname || id]));
 }
 
-/** As in "host1", or "host1 -> host2" during a move. */
+/** E.g. "host1", or "host1 -> host2" during a move. */
 export function placeOf({ nodeId, move }: Volume, hostnames: ReadonlyMap<string, string>): string {
   const host = (id: string): string => hostnames.get(id) ?? id;
   return move === undefined ? host(nodeId) : `${host(nodeId)} -> ${host(move.nodeId) || '?'}`;
@@ -35,11 +35,11 @@ export function moveText({ move }: Volume): string {
   const state =
     move.phase === VolumeMovePhase.AHEAD
       ? 'copying while its tasks run'
-      : 'copying the rest, its tasks are stopped';
+      : 'copying the remaining changes while its tasks are stopped';
   return move.error === '' ? state : `${state}; last error: ${move.error}`;
 }
 
-/** As in "5 hours ago, now failing"; empty without a schedule. */
+/** E.g. "5 hours ago, now failing"; empty without a schedule. */
 export function lastBackupOf({ spec, lastBackup }: Volume, nowMs: number): string {
   if (spec?.backup === undefined) return '';
   const { atMs = 0, error = '' } = lastBackup ?? {};

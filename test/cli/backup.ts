@@ -31,7 +31,7 @@ test('a backup is written and verified, and shown without a daemon', async (t) =
   t.is(made.code, 0, made.err);
   t.regex(
     made.out,
-    /^Backup of cluster cluster1 at version 42 written to .*: 1\.\d+kB, verified, SHA-256 [0-9a-f]{64}\.\nIt contains the private key/,
+    /^Backup of cluster cluster1 at version 42 written to .*: 1\.\d+kB, verified, SHA-256 [0-9a-f]{64}\.\nIt contains the cluster CA private key/,
   );
 
   const shown = await tsctl(new FakeDaemon(), ['cluster', 'backup', '--verify', path]);

@@ -57,7 +57,7 @@ test('cluster status shows the quorum and a table of managers', async (t) => {
   ]);
 });
 
-test('cluster status names the managers that keep the cluster version low', async (t) => {
+test('cluster status names the managers that hold back the cluster version', async (t) => {
   const versions = (...known: readonly number[]): FakeDaemon =>
     new FakeDaemon().on(ControlService.getClusterStatus, () =>
       GetClusterStatusResponse.create({

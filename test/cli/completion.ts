@@ -117,7 +117,7 @@ for (const [line, candidates] of lines)
     t.deepEqual(await completed(line), candidates);
   });
 
-test('names that a shell would run are no candidates', async (t) => {
+test('names with shell metacharacters are not offered', async (t) => {
   const nodes = ['good', 'a;reboot', 'b$(reboot)', 'c`reboot`', 'd|sh', '--force'].map((hostname) =>
     Node.create({ id: hostname, description: NodeDescription.create({ hostname }) }),
   );

@@ -1,4 +1,4 @@
-/** Flags of `service create` and `update` for processes, isolation and devices, and unsupported flags of docker. */
+/** Flags of `service create` and `update` for processes, isolation and devices, and unsupported docker flags. */
 import test from 'ava';
 import { Command } from 'commander';
 import type { ServiceSpec } from '#proto';

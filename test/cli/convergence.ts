@@ -204,10 +204,10 @@ test('the error of the previous task is shown until the next one is running', (t
   t.like(made.view().places[0], { state: 'running', error: '', isDone: true });
 });
 
-test('a command that ends at once is named as the reason', (t) => {
+test('a command that exits immediately is reported as the reason', (t) => {
   const ended = task('a', 1, TaskState.COMPLETE, { desired: TaskState.SHUTDOWN });
   const made = model(service({ replicas: 1 }), ended);
-  const reason = 'the command has ended: a service needs one that keeps running';
+  const reason = 'the command exited: a service needs a long-running command';
   t.like(made.view().places[0], { state: 'complete', error: reason });
   const next = task('b', 1, TaskState.READY, { createdAtMs: 2 });
   made.apply(WatchResponse.create({ events: [next] }));
@@ -224,7 +224,7 @@ test('tasks that fail and are not restarted end the wait', (t) => {
   });
   t.is(
     model(never, lost).view().failure,
-    '1 of 1 tasks failed and are not restarted: 1/1: no such image',
+    '1 of 1 tasks failed and will not be restarted: 1/1: no such image',
   );
   t.is(model(service({ replicas: 1 }), lost).view().failure, undefined);
 });
@@ -240,7 +240,7 @@ test('the wait ends after the last restart attempt', (t) => {
   const made = model(tried, fail('1', 1, 0), fail('2', 2, 1));
   t.is(made.view().failure, undefined, 'one attempt is left');
   made.apply(WatchResponse.create({ events: [fail('3', 3, 2)] }));
-  t.is(made.view().failure, '1 of 1 tasks failed and are not restarted: 1/1: exit 3');
+  t.is(made.view().failure, '1 of 1 tasks failed and will not be restarted: 1/1: exit 3');
 });
 
 test('a failed earlier update is not a failure of the next change', (t) => {
@@ -387,7 +387,7 @@ test('create --timeout exits with 1 and says which tasks are not running', async
   t.regex(err, /^tsctl: timed out after 30s.*: 1 out of 2 tasks running: 2\/2 no suitable node\n$/);
 });
 
-test('an update that waits for its promotion has converged', (t) => {
+test('an update that is waiting to be promoted has converged', (t) => {
   const one = service({ replicas: 2, specVersion: 2 });
   const waiting = UpdateStatus.create({
     state: UpdateState.PAUSED,

@@ -78,7 +78,7 @@ test('drain --wait shows progress and returns when the node is empty', async (t)
   t.is(err, '');
   t.is(cluster.availability, DRAIN);
   t.deepEqual(out.split('\n'), [
-    'Node host2 is draining: its tasks are moved to other nodes.',
+    'Node host2 is draining: its tasks are being moved to other nodes.',
     'host2: 2 tasks left (web.1, web.2)',
     'host2: 1 task left (web.2)',
     'host2: empty',
@@ -166,7 +166,7 @@ test('drain warns about a disruption budget of 0 and says what to do', async (t)
   cluster.daemon.on(ControlService.getService, () => budget(0));
   const { code, out, err } = await tsctl(cluster.daemon, ['node', 'drain', 'host2']);
   t.is(code, 0);
-  t.is(out, 'Node host2 is draining: its tasks are moved to other nodes.\n');
+  t.is(out, 'Node host2 is draining: its tasks are being moved to other nodes.\n');
   t.is(
     err,
     'tsctl: warning: service web has a disruption budget of 0 (--max-unavailable 0): 2 tasks stay on host2:' +

@@ -75,7 +75,7 @@ const unhealthy = HealthStatus.create({
 const changes = [
   change(CREATE, web(3)),
   change(UPDATE, web(5), web(3)),
-  // Only the cluster's own notes have changed.
+  // Only internal bookkeeping has changed.
   change(UPDATE, web(5), web(5)),
   change(UPDATE, task(TaskState.RUNNING), task(TaskState.STARTING)),
   change(UPDATE, task(TaskState.RUNNING, { health: unhealthy }), task(TaskState.RUNNING)),
@@ -89,7 +89,7 @@ const changes = [
 
 const ended = new ClusterError('PERMISSION_DENIED', 'end of the test');
 
-/** A daemon that sends these changes, then the present version. */
+/** A daemon that sends these changes, then the current version. */
 function daemonWith(events: readonly WatchEvent[], keptSinceMs = 0): FakeDaemon {
   const nodes = [
     Node.create({ id: 'n1', description: NodeDescription.create({ hostname: 'Host1' }) }),
@@ -137,7 +137,7 @@ for (const [given, expected] of filters)
     t.is(out.trimEnd().split('\n').join(' '), expected);
   });
 
-test('events as JSON has one object a line, as docker', async (t) => {
+test('events as JSON has one object per line, like docker', async (t) => {
   const { out } = await tsctl(daemonWith(changes.slice(0, 1)), [...past, '--format', 'json']);
   t.deepEqual(JSON.parse(out), {
     Type: 'service',
@@ -157,7 +157,7 @@ test('events warns when earlier ones are no longer kept', async (t) => {
   );
 });
 
-test('events refuses unknown filters before it connects', async (t) => {
+test('events rejects unknown filters before it connects', async (t) => {
   for (const [filter, text] of [
     ['type=pod', /--filter 'type=pod': use one of config, network, node, /],
     ['colour=red', /use KEY=VALUE with one of type, event, service, node/],
@@ -168,7 +168,7 @@ test('events refuses unknown filters before it connects', async (t) => {
   }
 });
 
-test('events continues where it was when a manager is lost, and reports a gap', async (t) => {
+test('events resumes where it left off when a manager is lost, and reports a gap', async (t) => {
   const asked: WatchRequest[] = [];
   const daemon = new FakeDaemon().on(ControlService.watch, function* (request) {
     asked.push(request);
@@ -190,5 +190,5 @@ test('events continues where it was when a manager is lost, and reports a gap', 
     [0, 10, 20, 0],
   );
   t.true(asked.every(({ isDetailed }) => isDetailed));
-  t.regex(err, /^warning: some events were lost.*\n.*end of the test/);
+  t.regex(err, /^warning: some events were missed.*\n.*end of the test/);
 });

@@ -24,7 +24,7 @@ const started = { kind: 'started', started: ExecStarted.create({ windowBytes: 1 
 const exit = (code: number) => ({ kind: 'exit', exit: ExecExit.create({ code }) }) as const;
 const out = (body: ExecOutput['body']): ExecOutput => ExecOutput.create({ body });
 
-/** Records output; `input` ends after these texts. */
+/** Records output; `input` ends after these strings. */
 function fakeStreams(input: readonly string[] = [], isInputTerminal = false) {
   const written: Buffer[] = [];
   const streams: StandardStreams = {
@@ -43,7 +43,7 @@ function fakeStreams(input: readonly string[] = [], isInputTerminal = false) {
 
 const isUpload = ({ action }: ExecStart): boolean => action?.kind === 'writeFiles';
 
-/** A daemon that runs nothing, and what it was asked. */
+/** A daemon that runs nothing, and the requests that it received. */
 function daemonOf(...answers: readonly ExecOutput[]) {
   const asked: ExecInput[] = [];
   const daemon = new FakeDaemon();
@@ -71,7 +71,7 @@ function daemonOf(...answers: readonly ExecOutput[]) {
   return { daemon, asked, process };
 }
 
-test('exec passes on what it was given, and exits with the code of the command', async (t) => {
+test("exec forwards its arguments and exits with the command's exit code", async (t) => {
   const { daemon, asked, process } = daemonOf(out(started), out(exit(42)));
   const { parts } = fakeStreams();
   const flags = ['-u', 'app', '-w', '/srv', '-e', 'A=1', '-e', 'B', '-c', 'side'];
@@ -112,7 +112,7 @@ test('exec -d does not wait for input or a terminal', async (t) => {
   t.like(process(), { isDetached: true, hasInput: false, terminal: undefined });
 });
 
-test('a command that cannot be started gives the codes of a shell', async (t) => {
+test('a command that cannot be started exits with the same codes as in a shell', async (t) => {
   const failing = (message: string) => {
     const daemon = new FakeDaemon();
     return daemon.on(ControlService.exec, () => {
@@ -134,7 +134,7 @@ function failed(message: string): AsyncIterable<never> {
   return { [Symbol.asyncIterator]: () => ({ next }) };
 }
 
-test('one side of cp is in a task', (t) => {
+test('exactly one side of cp must be in a task', (t) => {
   t.like(parseCopy('web.1:/etc/x', '.'), {
     isUpload: false,
     task: { ref: 'web.1', path: '/etc/x' },
@@ -156,7 +156,7 @@ function folder(t: ExecutionContext): string {
   return path;
 }
 
-test('cp unpacks what the task sends, and sends what is to be unpacked', async (t) => {
+test('cp unpacks downloads and packs uploads', async (t) => {
   const from = folder(t);
   writeFileSync(join(from, 'a.txt'), 'content');
   const upload = daemonOf(out(started), out(exit(0)));
@@ -174,8 +174,8 @@ test('cp unpacks what the task sends, and sends what is to be unpacked', async (
   t.is(missing.code, 1);
 });
 
-/** Node.js ends a program that leaves this to its garbage collector. */
-test.serial('cp closes its files, also if the node does not answer', async (t) => {
+/** Node.js terminates a program that leaves closing files to the garbage collector. */
+test.serial('cp closes its files even if the node does not respond', async (t) => {
   const from = folder(t);
   writeFileSync(join(from, 'a.txt'), 'content');
   const held = (): number =>

@@ -1,4 +1,4 @@
-/** `--format` with templates as users of docker write them. */
+/** `--format` with templates as docker users write them. */
 import test from 'ava';
 import {
   Availability,

@@ -71,14 +71,14 @@ test('--no-healthcheck disables all checks, until another flag enables them agai
   t.like(healthOf(update(off, '--health-interval', '5s')), { test: undefined, intervalMs: 5_000 });
 });
 
-test('flags that contradict each other, and invalid values, are refused', (t) => {
+test('flags that contradict each other, and invalid values, are rejected', (t) => {
   for (const [argv, message] of [
     [['--no-healthcheck', '--health-retries', '1'], /cannot be used with option/],
     [['--health-cmd', 'true', '--health-tcp', '1'], /cannot be used with option/],
   ] as const)
     t.throws(() => parsed(...argv), { message });
   for (const [flag, value, message] of [
-    ['healthHttp', '8080', /^--health-http '8080': use \[PORT\]\/PATH, as in 8080\/healthz$/],
+    ['healthHttp', '8080', /^--health-http '8080': use \[PORT\]\/PATH, e\.g\. 8080\/healthz$/],
     ['healthHttp', '70000/', /use \[PORT\]\/PATH/],
     ['healthTcp', 'http', /^--health-tcp 'http': use an integer, 1 to 65535$/],
     ['healthInterval', '5', /^--health-interval '5': use a duration/],
@@ -86,7 +86,7 @@ test('flags that contradict each other, and invalid values, are refused', (t) =>
     t.throws(() => create({ [flag]: value }), { instanceOf: UsageError, message });
 });
 
-test('a readiness check has flags of its own, and an empty test removes it', (t) => {
+test('a readiness check has its own flags, and an empty test removes it', (t) => {
   const readinessOf = (spec: ServiceSpec) => spec.task?.containers[0]?.readiness;
   const spec = create(
     parsed('--ready-grpc', '50051/shop.Cart', '--ready-interval', '1s', '--ready-retries', '2'),
@@ -106,7 +106,7 @@ test('a readiness check has flags of its own, and an empty test removes it', (t)
     grpc: { port: 80, service: '' },
   });
   t.throws(() => create({ readyGrpc: 'shop' }), {
-    message: "--ready-grpc 'shop': use PORT[/SERVICE], as in 50051/shop.Cart",
+    message: "--ready-grpc 'shop': use PORT[/SERVICE], e.g. 50051/shop.Cart",
   });
 });
 
@@ -131,6 +131,6 @@ test('inspect --pretty shows the check in one line', (t) => {
   );
   t.is(line(update(full, '--no-healthcheck')), 'disabled');
   t.is(line(create(parsed('--health-http', '/ok'))), 'HTTP /ok');
-  t.is(line(create(parsed('--health-retries', '1'))), 'of the image, retries 1');
+  t.is(line(create(parsed('--health-retries', '1'))), 'from the image, retries 1');
   t.is(line(create(parsed())), '');
 });

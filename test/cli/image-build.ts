@@ -97,7 +97,7 @@ test('every field of build is passed to the builder', (t) => {
   t.true(podman.argv.includes('base=container-image://shop-base'));
 });
 
-test('a Dockerfile of a repository is relative to it', (t) => {
+test('the Dockerfile path of a remote context is relative to the repository', (t) => {
   const context = 'https://example.com/web.git#main';
   const { argv } = buildCommand(request({ context, dockerfile: 'prod/Dockerfile' }));
   t.true(argv.includes('prod/Dockerfile'));
@@ -134,7 +134,7 @@ const service = (build: ComposeBuild, image?: string): ComposeService => ({
   ...(image === undefined ? {} : { image }),
 });
 
-test('images are built in the order of their contexts, one for services with the same image', async (t) => {
+test('images are built in dependency order, and only once if services share an image', async (t) => {
   const built = await buildImage({ ...busyboxImage(['shop-web:latest']), compression: 'gzip' });
   const { cli, folder, err } = await machine(t, {
     docker: `case "$1 $2" in
@@ -177,11 +177,11 @@ test('errors name the cause and the service', async (t) => {
     docker: '[ "$2" != build ] || { echo "no such file"; exit 1; }',
   });
   await t.throwsAsync(buildImages(broken.cli, simple, ['web']), {
-    message: 'the image of service web could not be built: no such file',
+    message: 'failed to build the image for service web: no such file',
   });
   const privileged = of({ context: '/web', privileged: true });
   await t.throwsAsync(buildImages(broken.cli, privileged, ['web']), {
-    message: /service web: docker buildx has no support for build.privileged: remove it/,
+    message: /service web: docker buildx does not support build.privileged: remove it/,
   });
   const cycle = of({ context: '/web', additional_contexts: { a: 'service:web' } });
   await t.throwsAsync(buildImages(broken.cli, cycle, ['web']), { message: /web -> web/ });

@@ -54,7 +54,7 @@ function folderOf(t: ExecutionContext): string {
 }
 
 for (const style of archiveStyles)
-  test(`of an archive in the style of ${style} only missing layers are sent, under one digest`, async (t) => {
+  test(`only the missing layers of a ${style}-style archive are sent, under one digest`, async (t) => {
     const path = join(folderOf(t), 'web.tar');
     const archive = await archiveAs(style, built);
     writeFileSync(path, archive);
@@ -98,7 +98,7 @@ test('an image is taken from the first tool that has it, and no file is left beh
   t.deepEqual(readdirSync(temporary), []);
 });
 
-test('errors say which tools were asked', async (t) => {
+test('errors say which tools were tried', async (t) => {
   const folder = folderOf(t);
   const { daemon } = cluster(() => []);
   const push = (...args: readonly string[]) =>

@@ -98,7 +98,7 @@ test('flags of a scheduled job', (t) => {
   });
 });
 
-test('replicas need a mode that has them', (t) => {
+test('replicas require a replicated mode', (t) => {
   const make = (mode: string, flags: object) => () =>
     specFromFlags('app', [], { mode, ...flags }, sources);
   t.regex(t.throws(make('global-job', { replicas: '2' })).message, /a global job has no replicas/);
@@ -132,7 +132,7 @@ test('create of a scheduled job prints the next run instead of waiting for it', 
   t.regex(out, /next run: 2027-01-15T08:00:00.000Z\n$/);
 });
 
-test('trigger asks for the next run, and waits for it', async (t) => {
+test('trigger requests the next run, and waits for it', async (t) => {
   const before = aJob({ lastRun: 4, runs: [run(4, JobRunState.FAILED, 'x')] }, { schedule });
   const after = aJob({ lastRun: 5, runs: [run(5, JobRunState.COMPLETE)] }, { schedule });
   const fake = daemon(after, task(1, TaskState.COMPLETE, 5), task(2, TaskState.COMPLETE, 5))

@@ -21,10 +21,10 @@ test('a lab is named by an argument or by --name', (t) => {
   t.is(nameIn('big'), 'big');
   t.is(nameIn('--name', 'big'), 'big');
   t.is(nameIn('big', '--name', 'big'), 'big');
-  t.throws(() => nameIn('big', '--name', 'small'), { message: /^two names for one lab/ });
+  t.throws(() => nameIn('big', '--name', 'small'), { message: /^conflicting lab names/ });
 });
 
-test('other commands use the lab of the current context if there is none of the default name', (t) => {
+test('other commands use the lab of the current context if no lab has the default name', (t) => {
   const labRoot = mkdtempSync(join(tmpdir(), 'labs-'));
   t.teardown(() => rmSync(labRoot, { recursive: true }));
   const labIn = (current: string, ...args: readonly string[]): string => {
@@ -45,5 +45,5 @@ test('other commands use the lab of the current context if there is none of the 
 test('lab rm NAME --all removes nothing', async (t) => {
   const { code, err } = await tsctl(new FakeDaemon(), ['lab', 'rm', 'big', '--all']);
   t.is(code, 2);
-  t.is(err, "tsctl: name either lab 'big' or --all\n");
+  t.is(err, "tsctl: specify either lab 'big' or --all\n");
 });

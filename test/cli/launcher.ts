@@ -11,7 +11,7 @@ import { TestDaemon } from '#test/_support/test-daemon';
 
 const tsctl = join(import.meta.dirname, '../../bin/tsctl');
 
-test("flags of Node in a service's command reach the container unchanged", async (t) => {
+test("Node.js flags in a service's command reach the container unchanged", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'tessera-launcher-'));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
   // Node.js would exit with an error for each of these.
@@ -48,7 +48,7 @@ test("flags of Node in a service's command reach the container unchanged", async
   t.deepEqual(container?.env, ['NODE_OPTIONS=--no-such-flag', 'NODE_TLS_REJECT_UNAUTHORIZED=0']);
 });
 
-test('tesserad rejects the flags of Node.js', async (t) => {
+test('tesserad rejects Node.js flags', async (t) => {
   const tesserad = join(import.meta.dirname, '../../bin/tesserad');
   const { code, stderr } = await attempt([tesserad, '--env-file=missing']);
   t.is(code, 2);

@@ -14,7 +14,7 @@ const daemonIn = (networkNamespace: string | undefined): FakeDaemon =>
 const leaves = (daemon: FakeDaemon): number =>
   daemon.requests.filter(({ path }) => path.endsWith('/Leave')).length;
 
-test('leave --purge changes nothing if tesserad runs elsewhere, as in a lab, or is too old', async (t) => {
+test('leave --purge changes nothing if tesserad runs elsewhere, e.g. in a lab, or is too old', async (t) => {
   for (const [namespace, reason] of [
     ['net:[1]', /another network namespace/],
     [undefined, /too old/],

@@ -54,7 +54,7 @@ test('each line names its task, and standard output and error stay separate', as
   t.is(err, 'web.12.bbbbbbbbbbbb@host2 | two\n');
 });
 
-test('an unknown name may be that of a service or of a task', async (t) => {
+test('an unknown name may refer to a service or a task', async (t) => {
   const missing = (): never => {
     throw new ClusterError('NOT_FOUND', 'none');
   };
@@ -220,7 +220,7 @@ for (const lost of [
     t.is(sizes[0], sizes[1]);
   });
 
-test('a transfer is not repeated without end, nor after an error of its own', async (t) => {
+test('a transfer is retried a limited number of times, and not after a permanent error', async (t) => {
   const failing = async (error: ClusterError): Promise<readonly [number, string]> => {
     let pulls = 0;
     const daemon = new FakeDaemon().on(ControlService.pullImage, () => {

@@ -6,7 +6,7 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { saveBackup } from '#cli/files/backup-file-io';
 import { contextStore } from '#cli/client/contexts-io';
-import { asideOf, writeOutputFile } from '#cli/files/output-file-io';
+import { temporaryPathOf, writeOutputFile } from '#cli/files/output-file-io';
 import { BackupHeader } from '#proto';
 import { packBackup } from '#proto/backup-io';
 import { run } from '#test/_support/command';
@@ -54,15 +54,15 @@ test('a file keeps its mode, but a secret is never readable by others', (t) => {
   t.is(modeOf(path), 0o640);
 });
 
-test('a file that others made in place of the temporary one does not get a secret', (t) => {
+test('a secret is not written to a file that someone else created at the temporary path', (t) => {
   const dir = folder(t);
-  const aside = asideOf(join(dir, 'file'));
+  const temporary = temporaryPathOf(join(dir, 'file'));
   writeFileSync(join(dir, 'others'), '');
-  symlinkSync('others', aside);
+  symlinkSync('others', temporary);
   writeOutputFile(join(dir, 'file'), 'secret', { isSecret: true });
   t.is(text(join(dir, 'others')), '');
   t.is(text(join(dir, 'file')), 'secret');
-  writeFileSync(asideOf(join(dir, 'new')), '');
+  writeFileSync(temporaryPathOf(join(dir, 'new')), '');
   writeOutputFile(join(dir, 'new'), 'secret', { isSecret: true });
   t.is(modeOf(join(dir, 'new')), 0o600);
 });

@@ -27,7 +27,7 @@ test('control characters never reach the terminal', (t) => {
   t.is(table.split('\n').length, 3);
 });
 
-test('a truncated text never exceeds the width', (t) => {
+test('a truncated string never exceeds the width', (t) => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.integer({ min: 1, max: 20 }), (text, width) => {
       t.true(cellWidth(truncated(text, width)) <= width);
@@ -36,7 +36,7 @@ test('a truncated text never exceeds the width', (t) => {
   );
 });
 
-test('a table gives up empty last columns, then length of its texts, to fit into the terminal', (t) => {
+test('a table drops empty trailing columns, then shortens cells, to fit the terminal', (t) => {
   const headers = ['NAME', 'IMAGE', 'ERROR', 'PORTS'];
   const image = 'registry.example.com/shop/web:1.27-alpine';
   const rows = [
@@ -55,7 +55,7 @@ web.2   …example.com/shop/web:1.27-alpine   task: non-zero …
   );
 });
 
-test('columns are left out only if shorter texts are not enough', (t) => {
+test('columns are omitted only if shortening cells is not enough', (t) => {
   const table = { headers: ['NAME', 'CPU', 'PIDS'], rows: [['a'.repeat(30), '0.5', '12']] };
   const flexible = { NAME: truncated };
   const headersAt = (width: number): readonly string[] =>
@@ -66,7 +66,7 @@ test('columns are left out only if shorter texts are not enough', (t) => {
   t.deepEqual(headersAt(5), ['NAME']);
 });
 
-test('durations have the format of docker', (t) => {
+test("durations use docker's format", (t) => {
   const cases: readonly (readonly [number, string])[] = [
     [0, 'Less than a second'],
     [-5, 'Less than a second'],

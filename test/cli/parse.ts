@@ -32,7 +32,7 @@ test('durations are sums of numbers with units', (t) => {
 test('a duration without a unit or with a sign is an error that names it', (t) => {
   for (const text of ['10', '', '-5s', '5 s', 's', '1m30', '1x', '1e3s']) {
     const error = t.throws(() => parseDuration('--restart-delay', text), usage, text);
-    t.is(error.message, `--restart-delay '${text}': use a duration, as in 10s, 1m30s or 500ms`);
+    t.is(error.message, `--restart-delay '${text}': use a duration, e.g. 10s, 1m30s or 500ms`);
   }
 });
 

@@ -38,13 +38,13 @@ test('an invalid rule is an error with the flag and the correct form', (t) => {
   const affinity = (text: string) =>
     t.throws(() => parseAffinity('--affinity', text), usage).message;
   for (const text of ['db', '@zone', 'db@', 'a@b@c'])
-    t.is(affinity(text), `--affinity '${text}': use [WEIGHT:]TASKS@KEY, as in db@node.labels.zone`);
+    t.is(affinity(text), `--affinity '${text}': use [WEIGHT:]TASKS@KEY, e.g. db@node.labels.zone`);
   t.is(affinity('0:db@zone'), "--affinity '0:db@zone': the weight must be 1 to 100");
   t.is(affinity('a=b,c@zone'), "--affinity 'a=b,c@zone': invalid label 'c': use KEY=VALUE");
   for (const text of ['', ':1', 'zone:0', 'zone:x', 'zone:1:hard'])
     t.is(
       t.throws(() => parseSpread('--spread', text), usage).message,
-      `--spread '${text}': use KEY[:MAX_SKEW][:soft], as in node.labels.zone:2`,
+      `--spread '${text}': use KEY[:MAX_SKEW][:soft], e.g. node.labels.zone:2`,
     );
 });
 

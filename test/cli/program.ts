@@ -43,9 +43,12 @@ const service = (name: string, version: number): Service =>
 
 test('an invalid command line exits with 2 and prints one helpful line', async (t) => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['servce ls', /^tsctl: 'servce' is not a command of tsctl: did you mean 'tsctl service'\?$/],
-    ['servce ls -q', /^tsctl: 'servce' is not a command of tsctl: did you mean 'tsctl service'\?$/],
-    ['-c x service lss --quiet', /'lss' is not a command .* did you mean 'tsctl service ls'\?$/],
+    ['servce ls', /^tsctl: 'servce' is not a tsctl command: did you mean 'tsctl service'\?$/],
+    ['servce ls -q', /^tsctl: 'servce' is not a tsctl command: did you mean 'tsctl service'\?$/],
+    [
+      '-c x service lss --quiet',
+      /'lss' is not a tsctl service command: did you mean 'tsctl service ls'\?$/,
+    ],
     ['service -q', /unknown option '-q': see 'tsctl --help'$/],
     ['service creat', /did you mean 'tsctl service create'\?$/],
     ['frobnicate', /see 'tsctl --help'$/],
@@ -93,7 +96,7 @@ test('an invalid command line exits with 2 and prints one helpful line', async (
   }
 });
 
-test('commands of docker that have another name here lead to existing ones', async (t) => {
+test('docker commands that have another name here suggest existing commands', async (t) => {
   const seen = async (line: string): Promise<string> => {
     const { code, err } = await tsctl(new FakeDaemon(), line.split(' '));
     t.is(code, 2, line);
@@ -101,11 +104,11 @@ test('commands of docker that have another name here lead to existing ones', asy
   };
   t.is(
     await seen('ps -a'),
-    "tsctl: 'ps' is not a command of tsctl: use 'tsctl service ps SERVICE', or 'tsctl node ps NODE'\n",
+    "tsctl: 'ps' is not a tsctl command: use 'tsctl service ps SERVICE', or 'tsctl node ps NODE'\n",
   );
   t.is(
     await seen('container logs -f web'),
-    "tsctl: 'container' is not a command of tsctl: use 'tsctl service logs SERVICE'\n",
+    "tsctl: 'container' is not a tsctl command: use 'tsctl service logs SERVICE'\n",
   );
   for (const line of dockerCommands) {
     t.is(findCommand(line.split(' ')), undefined, line);
@@ -116,7 +119,7 @@ test('commands of docker that have another name here lead to existing ones', asy
   }
 });
 
-test('an error of the daemon is printed, and the exit code is 1', async (t) => {
+test('an error from the daemon is printed, and the exit code is 1', async (t) => {
   const daemon = new FakeDaemon().on(ControlService.getService, () => {
     throw new ClusterError('NOT_FOUND', "service web not found: see 'tsctl service ls'");
   });

@@ -40,7 +40,7 @@ function user(t: ExecutionContext, config: object, helper = 'exit 1') {
   };
 }
 
-test('an invalid config of docker is not quoted, since it has credentials', (t) => {
+test('an invalid docker config is not quoted, since it contains credentials', (t) => {
   const { env, read } = user(t, {});
   const path = join(env.DOCKER_CONFIG, 'config.json');
   writeFileSync(path, `{"auths":{"r.example":{"auth":${base64('ann:secret')}}}}`);
@@ -60,7 +60,7 @@ for (const [key, image] of [
   ['https://index.docker.io/v1/', 'web'],
   ['docker.io', 'team/web:1'],
 ] as const)
-  test(`credentials that docker keeps under ${key} serve ${image}`, (t) => {
+  test(`credentials that docker stores under ${key} are used for ${image}`, (t) => {
     const { read } = user(t, {
       auths: { 'other.example': {}, [key]: { auth: base64('ann:a:b') } },
     });
@@ -77,7 +77,7 @@ test('an identity token is sent as such', (t) => {
   t.deepEqual(read('r.example/web'), ['ann', '', 'idt']);
 });
 
-test('a credential helper gets the registry name of docker on standard input', (t) => {
+test("a credential helper receives docker's registry name on standard input", (t) => {
   const config = { auths: { 'https://r.example/v1/': {} }, credsStore: 'box' };
   const own = user(t, config, answer('ann', 'secret'));
   t.deepEqual(own.read('r.example/web'), ['ann', 'secret', '']);
@@ -137,7 +137,7 @@ for (const [what, config, helper, pattern] of [
     t.notRegex(error?.message ?? '', /hunter2/);
   });
 
-test('--with-registry-auth is no obstacle for public images', async (t) => {
+test('--with-registry-auth does not block public images', async (t) => {
   const specs: (ServiceSpec | undefined)[] = [];
   const daemon = new FakeDaemon().on(ControlService.createService, ({ spec }) => {
     specs.push(spec);
@@ -185,7 +185,7 @@ test('login sends the password and never prints it', async (t) => {
   t.notRegex(shown.err, /hunter2/);
 });
 
-test('login --from-docker sends the credentials of docker, including identity tokens', async (t) => {
+test("login --from-docker sends docker's credentials, including identity tokens", async (t) => {
   const daemon = new FakeDaemon().on(ControlService.loginRegistry, ({ registry }) =>
     LoginRegistryResponse.create({ registry }),
   );

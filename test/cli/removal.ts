@@ -65,12 +65,15 @@ test('after Ctrl-C the removal continues', async (t) => {
   t.regex(out, /^web\n\nThe removal continues in the background\.\nUse 'tsctl service ls' to /);
 });
 
-test('a removal that takes long says at a terminal what it waits for', async (t) => {
+test('a slow removal shows on a terminal what it is waiting for', async (t) => {
   const daemon = removing([event(WatchEventKind.CREATE)]);
   const args = ['service', 'rm', '--timeout', '5s', 'web'];
   const { err } = await tsctl(daemon, args, { isTty: true });
   const [first] = err.split('\n');
-  t.is(first, 'Waiting: tasks of web are still stopping. Ctrl-C continues in the background.');
+  t.is(
+    first,
+    'Waiting: tasks of web are still stopping. Press Ctrl-C to continue in the background.',
+  );
 });
 
 test('service rm --timeout names the services whose tasks are still stopping', async (t) => {

@@ -38,7 +38,7 @@ test('history lists what each revision changed', async (t) => {
   );
 });
 
-test('diff compares the previous revision with the present one, or any two', async (t) => {
+test('diff compares the previous revision with the current one, or any two', async (t) => {
   const { out } = await tsctl(daemon(), ['service', 'diff', 'web']);
   t.regex(out, /^--- revision 3\n\+\+\+ revision 4\n@@ -2 \+2 @@\n task:\n/);
   t.regex(out, /\n-( +(?:- )?)image: app:2\n\+\1image: app:1\n/);
@@ -51,7 +51,7 @@ test('diff compares the previous revision with the present one, or any two', asy
   t.regex(only.err, /service web has only one revision/);
 });
 
-test('rollback --to names the revision in a way that older managers refuse', async (t) => {
+test('rollback --to names the revision in a way that older managers reject', async (t) => {
   const service = Service.create({ id: 's1', spec: ServiceSpec.create({ name: 'web' }) });
   const own = daemon()
     .on(ControlService.getService, () => ({ service, counts: undefined }))

@@ -65,11 +65,11 @@ test('swarm ca --rotate lists the nodes that it is waiting for, and prints the n
   t.is(code, 0);
   t.is(out, 'certificate new\n');
   t.deepEqual(err.trimEnd().split('\n'), [
-    '1 out of 3 nodes have a certificate of the new root',
+    '1 out of 3 nodes have a certificate from the new root',
     "waiting for host3: not connected: start it, or remove it with 'tsctl node rm --force host3'",
-    '2 out of 3 nodes have a certificate of the new root',
+    '2 out of 3 nodes have a certificate from the new root',
     'waiting for host4: its tesserad is too old to renew certificates on demand: upgrade it',
-    'all nodes have a certificate of the new root, and the old root is no longer trusted',
+    'all nodes have a certificate from the new root, and the old root is no longer trusted',
   ]);
   const quiet = await tsctl(rotating([during, after]), ['swarm', 'ca', '--rotate', '-q']);
   t.deepEqual([quiet.out, quiet.err], ['certificate new\n', '']);
@@ -120,7 +120,7 @@ test('info and cluster status show a rotation in progress', async (t) => {
     )
     .on(ControlService.getClusterStatus, () => GetClusterStatusResponse.create());
   const line =
-    /^Root CA: +rotation in progress: 1 out of 2 nodes have a certificate of the new root\n +waiting for host2: not connected/m;
+    /^Root CA: +rotation in progress: 1 out of 2 nodes have a certificate from the new root\n +waiting for host2: not connected/m;
   t.regex((await tsctl(daemon, ['info'])).out, line);
   t.regex((await tsctl(daemon, ['cluster', 'status'])).out, line);
   const json = JSON.parse((await tsctl(daemon, ['info', '--format', 'json'])).out);
@@ -147,7 +147,7 @@ test('a join token can be read from a file or from standard input', async (t) =>
   t.regex(String(await tokenOf('--token-file', `${path}.none`)), /token\.none: no such file/);
 });
 
-test('node ls --format has the TLS status of docker', async (t) => {
+test("node ls --format has docker's TLS status", async (t) => {
   const nodes = [[node('host1', 'new'), node('host2', 'old'), node('host3', '')]];
   const format = '{{.Hostname}} {{.TLSStatus}}';
   const { out, err } = await tsctl(rotating([during], nodes), ['node', 'ls', '--format', format]);

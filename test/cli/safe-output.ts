@@ -1,4 +1,4 @@
-/** Text that others wrote does not control the terminal of the reader. */
+/** Untrusted text cannot control the user's terminal. */
 import test from 'ava';
 import { ClusterError } from '#lib';
 import {
@@ -41,14 +41,14 @@ test('labels have no control characters on a terminal, and stay as they are in a
   t.true(inPipe.out.includes(`note=${clear}\n`), inPipe.out);
 });
 
-test('errors of nodes among log lines have no control characters', (t) => {
+test('node errors among log lines have no control characters', (t) => {
   const names = { hasNames: true, hasTaskIds: true, isTruncated: true, hasColour: true };
   const printer = new LogPrinter({ isRaw: true, hasTimes: false, ...names });
   const { err } = printer.print(LogChunk.create({ nodeId: 'n1', error: clear }));
   t.is(Buffer.from(err).toString(), `tsctl: n1: ${shown}\n`);
 });
 
-test('lines drawn again keep the sequences of tsctl only', (t) => {
+test("redrawn lines contain only tsctl's own escape sequences", (t) => {
   const text = Buffer.from(redrawn(2, [clear])).toString();
   t.is(text, `\u001b[2A${shown}\u001b[K\n\u001b[J`);
   t.is(Buffer.from(redrawn(0, [])).toString(), '\u001b[J');

@@ -41,7 +41,7 @@ test('invalid scheduling flags are errors that name the flag', (t) => {
   t.is(wrong({ strategy: 'pack' }), "--strategy 'pack': use one of even, spread, binpack");
   t.is(
     wrong({ scoreWeight: ['resources'] }),
-    "--score-weight 'resources': use NAME=N, as in resources=3",
+    "--score-weight 'resources': use NAME=N, e.g. resources=3",
   );
   t.is(
     wrong({ scoreWeight: ['resources=101'] }),

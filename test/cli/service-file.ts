@@ -88,7 +88,7 @@ test('the fields of a service file are equivalent to the flags', (t) => {
   t.deepEqual(specOf(placed), toJson(ServiceSpec, spec));
 });
 
-test('a file can add init containers and sidecars, with settings of their own', (t) => {
+test('a file can add init containers and sidecars, with their own settings', (t) => {
   const text = `
 image: web:2
 env: {LEVEL: info}
@@ -116,7 +116,7 @@ sidecars:
     ['sidecars: [{image: x, user: ""}]', undefined],
     [
       'init-containers: [{image: x, stop-grace-period: soon}]',
-      "web.yaml:2:49: stop-grace-period 'soon': use a duration, as in 10s, 1m30s or 500ms",
+      "web.yaml:2:49: stop-grace-period 'soon': use a duration, e.g. 10s, 1m30s or 500ms",
     ],
   ] as const) {
     const make = () => serviceOf(`image: web\n${line}`);
@@ -184,7 +184,7 @@ const mistakes: readonly (readonly [string, string | RegExp])[] = [
   ['replica: 3', "web.yaml:1:1: unknown field 'replica': did you mean 'replicas'?"],
   ['image: a\nquantum: 3', "web.yaml:2:1: unknown field 'quantum'"],
   ['ports: [80]', "web.yaml:1:1: unknown field 'ports': did you mean 'publish'?"],
-  ['- web', "web.yaml:1:1: expected a mapping, as in 'name: value'"],
+  ['- web', "web.yaml:1:1: expected a mapping, e.g. 'name: value'"],
   ['image: [a, b]', /^web\.yaml:1:8: image: expected a single value/],
   ['image: a\nenv: {A: [1]}', /^web\.yaml:2:10: env\.A: expected a single value/],
   ['image: a\nenv:\n  A:\n  B: 1', /^web\.yaml:3:\d: env\.A: value missing: /],
@@ -217,7 +217,7 @@ for (const [text, message] of mistakes)
     t.throws(() => specOf(text), { instanceOf: UsageError, message });
   });
 
-test('errors of the manager about a file include the location', async (t) => {
+test('errors from the manager about a file include the location', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'tessera-file-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const path = join(folder, 'web.yaml');

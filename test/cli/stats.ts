@@ -36,7 +36,7 @@ function daemon(errors: Readonly<Record<string, string>> = {}): FakeDaemon {
   });
 }
 
-test('stats shows rates between two readings, with the columns of docker', async (t) => {
+test('stats shows rates between two readings, with docker columns', async (t) => {
   const { out, err, code } = await tsctl(daemon(), ['stats', '--no-stream', 'web']);
   t.deepEqual([code, err], [0, '']);
   t.deepEqual(
@@ -51,7 +51,7 @@ test('stats shows rates between two readings, with the columns of docker', async
   );
 });
 
-test('stats works with templates of docker, and as JSON', async (t) => {
+test('stats works with docker templates, and as JSON', async (t) => {
   const run = async (format: string) =>
     (await tsctl(daemon(), ['stats', '--no-stream', '--format', format])).out;
   t.is(
@@ -83,7 +83,7 @@ test('stats can show the largest consumers first', async (t) => {
   t.regex(await sorted('--sort-by', 'x'), /--sort-by 'x': use one of name, cpu, memory/);
 });
 
-test('stats goes on until Ctrl-C, and replaces the table in a terminal', async (t) => {
+test('stats runs until Ctrl-C, and replaces the table in a terminal', async (t) => {
   const end = new AbortController();
   const own = daemon({ host2: 'the node is down' });
   const size = { columns: 80, rows: 3 };
@@ -103,7 +103,7 @@ test('stats goes on until Ctrl-C, and replaces the table in a terminal', async (
   t.truthy(second);
 });
 
-test('stats follows the size of the terminal, and leaves out columns that do not fit', async (t) => {
+test('stats follows the size of the terminal, and omits columns that do not fit', async (t) => {
   const end = new AbortController();
   const errors = { host5: 'the node is down', host4: 'the node is down' };
   const own = daemon(errors);
@@ -130,7 +130,7 @@ test('stats follows the size of the terminal, and leaves out columns that do not
   ]);
 });
 
-test('a node without an answer is a warning, a lost leader is waited for', async (t) => {
+test('stats warns about an unresponsive node and waits for a lost leader', async (t) => {
   const warned = await tsctl(daemon({ host2: 'the node is down' }), ['stats', '--no-stream']);
   t.is(warned.err, 'tsctl: warning: host2: the node is down\n');
   let calls = 0;

@@ -29,7 +29,7 @@ for (const [text, expected] of tolerations) {
 }
 
 test('an invalid taint or toleration is an error with the flag and the correct form', (t) => {
-  const form = 'use KEY[=VALUE][:EFFECT[:SECONDS]], as in disk=slow:NoExecute:60';
+  const form = 'use KEY[=VALUE][:EFFECT[:SECONDS]], e.g. disk=slow:NoExecute:60';
   const cases: readonly (readonly [string, string])[] = [
     ['=x', `--toleration '=x': ${form}`],
     ['*=x', `--toleration '*=x': ${form}`],
@@ -40,11 +40,11 @@ test('an invalid taint or toleration is an error with the flag and the correct f
     ],
     [
       'a:NoExecute:1y',
-      "--toleration 'a:NoExecute:1y': invalid time '1y': use seconds, or a duration as in 5m",
+      "--toleration 'a:NoExecute:1y': invalid time '1y': use seconds, or a duration such as 5m",
     ],
     [
       'a:NoExecute:99999999d',
-      "--toleration 'a:NoExecute:99999999d': invalid time '99999999d': use seconds, or a duration as in 5m",
+      "--toleration 'a:NoExecute:99999999d': invalid time '99999999d': use seconds, or a duration such as 5m",
     ],
     ['a:300', "--toleration 'a:300': seconds require an effect: use a:NoExecute:300"],
     [
@@ -57,7 +57,7 @@ test('an invalid taint or toleration is an error with the flag and the correct f
   for (const text of ['gpu', '=x:NoSchedule', 'a=b:NoSchedule:3'])
     t.is(
       t.throws(() => parseTaint('--taint', text), usage).message,
-      `--taint '${text}': use KEY=VALUE:EFFECT, as in disk=slow:NoSchedule`,
+      `--taint '${text}': use KEY=VALUE:EFFECT, e.g. disk=slow:NoSchedule`,
     );
 });
 

@@ -233,7 +233,7 @@ test('upgrade FILE: all nodes get the package, in order', async (t) => {
   t.regex(out, /^3 of 3 nodes run 0\.1\.0\+10\.gbbb$/m);
 });
 
-test('upgrade FILE stops at the first failure, and continues there when it is run again', async (t) => {
+test('upgrade FILE stops at the first failure, and resumes there when it is run again', async (t) => {
   const cluster = new FakeCluster();
   const file = makePackage('tessera', newVersion);
   cluster.broken = 'host2';
@@ -303,10 +303,10 @@ test('upgrade --force installs an older package that supports the state of the c
   t.deepEqual(cluster.upgraded, ['id-host3', 'id-host2', 'id-host1']);
 });
 
-test('upgrade FILE refuses what is not a newer package of Tessera', async (t) => {
+test('upgrade FILE rejects anything but a newer Tessera package', async (t) => {
   const cluster = new FakeCluster();
   const cases: readonly (readonly [string, RegExp])[] = [
-    [makePackage('bash', newVersion), /is not a package of Tessera, but of 'bash'/],
+    [makePackage('bash', newVersion), /is not a Tessera package: its name is 'bash'/],
     [makePackage('tessera', '0.0.9'), /is older than 0\.1\.0\+9\.gaaa/],
     [import.meta.filename, /is not a Debian package/],
     ['/nonexistent.deb', /cannot read package .*: no such file/],

@@ -26,7 +26,7 @@ const inStore = VolumeBackupPolicy.create({
   secret: 'vault',
 });
 
-/** Flags, the present policy, and the next one. */
+/** Flags, the current policy, and the next one. */
 const cases: readonly (readonly [
   BackupOptions,
   VolumeBackupPolicy | undefined,
@@ -45,7 +45,7 @@ for (const [options, present, next] of cases)
     t.deepEqual(backupPolicy(options, present), next);
   });
 
-test('an incomplete or invalid place for backups is refused', (t) => {
+test('an incomplete or invalid backup destination is rejected', (t) => {
   const refused = (options: BackupOptions): string | undefined =>
     t.throws(() => backupPolicy(options, undefined))?.message;
   const every = { backupEvery: '24h' };
@@ -54,7 +54,7 @@ test('an incomplete or invalid place for backups is refused', (t) => {
   t.regex(refused({ ...every, backupTo: '/b' }) ?? '', /use NODE:\/PATH or s3:\/\/BUCKET\/FOLDER/);
 });
 
-test('volume inspect --pretty shows the schedule of the backups', async (t) => {
+test('volume inspect --pretty shows the backup schedule', async (t) => {
   const shown = async (backup: VolumeBackupPolicy | undefined): Promise<string> => {
     const volume = Volume.create({ id: 'v1', spec: VolumeSpec.create({ name: 'db', backup }) });
     const host = Node.create({
@@ -106,7 +106,7 @@ test('volume ls shows the last backups if there are schedules', async (t) => {
   t.deepEqual(await listed([plain], '--format', '{{.Name}}:{{.LastBackup}}'), ['d:']);
 });
 
-test('a backup into a store shows its progress on a terminal', async (t) => {
+test('a backup to an object store shows its progress on a terminal', async (t) => {
   const storedUrl = 's3://backups/db.tar';
   const chunks = [
     VolumeChunk.create({ storedBytes: 16e6 }),

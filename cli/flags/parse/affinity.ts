@@ -3,7 +3,7 @@ import { AffinityTerm, Expression, PreferredAffinityTerm, SelectorOperator } fro
 import { ServiceAffinity, SpreadAction, TaskSelector, TopologySpread } from '#proto';
 import { UsageError } from '../../cli.ts';
 
-/** A label that every task has in addition to those of its service. */
+/** A label that every task has in addition to its service's labels. */
 export const nameLabel = 'service.name';
 /** Refers to the tasks of the service itself. */
 export const selfWord = 'self';
@@ -25,12 +25,12 @@ function labelsOf(flag: string, text: string, whole: string): Readonly<Record<st
   );
 }
 
-/** TASKS is a service name, labels as in app=web,tier=front, or "self". */
+/** TASKS is a service name, labels such as app=web,tier=front, or "self". */
 export function parseAffinity(flag: string, text: string): AffinityRule {
   const [, weightText, tasks = '', topologyKey = ''] =
     /^(?:(\d+):)?([^@]+)@([^@]+)$/.exec(text) ?? [];
   if (tasks === '')
-    throw new UsageError(`${flag} '${text}': use [WEIGHT:]TASKS@KEY, as in db@node.labels.zone`);
+    throw new UsageError(`${flag} '${text}': use [WEIGHT:]TASKS@KEY, e.g. db@node.labels.zone`);
   const weight = weightText === undefined ? undefined : Number(weightText);
   if (weight !== undefined && (weight < 1 || weight > 100))
     throw new UsageError(`${flag} '${text}': the weight must be 1 to 100`);
@@ -69,7 +69,7 @@ export function affinityId({ weight, term }: AffinityRule): string {
 export function parseSpread(flag: string, text: string): TopologySpread {
   const [, topologyKey = '', skew = '1', soft] = /^([^:]+)(?::(\d+))?(:soft)?$/.exec(text) ?? [];
   if (topologyKey === '' || Number(skew) < 1)
-    throw new UsageError(`${flag} '${text}': use KEY[:MAX_SKEW][:soft], as in node.labels.zone:2`);
+    throw new UsageError(`${flag} '${text}': use KEY[:MAX_SKEW][:soft], e.g. node.labels.zone:2`);
   const { DO_NOT_SCHEDULE, SCHEDULE_ANYWAY } = SpreadAction;
   const isNamed = Expression.create({ key: nameLabel, operator: SelectorOperator.EXISTS });
   return TopologySpread.create({

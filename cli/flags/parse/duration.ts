@@ -15,8 +15,8 @@ const unitMs: Readonly<Record<string, number>> = {
 const whole = /^(?:\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h|d))+$/;
 
 /**
- * Milliseconds of "10s", "1m30s", "1.5h", "500ms", "2d", or "0". A usage error names flag and value
- * for anything else, and for what is above `maxMs`.
+ * Milliseconds from "10s", "1m30s", "1.5h", "500ms", "2d", or "0". Anything else, or a value above `maxMs`, is a
+ * usage error that names the flag and its value.
  */
 export function parseDuration(
   flag: string,
@@ -25,7 +25,7 @@ export function parseDuration(
 ): number {
   if (text === '0') return 0;
   if (!whole.test(text))
-    throw new UsageError(`${flag} '${text}': use a duration, as in 10s, 1m30s or 500ms`);
+    throw new UsageError(`${flag} '${text}': use a duration, e.g. 10s, 1m30s or 500ms`);
   let totalMs = 0;
   for (const [, count = '', unit = ''] of text.matchAll(/(\d+(?:\.\d+)?)([a-zµ]+)/g))
     totalMs += Number(count) * (unitMs[unit] ?? 0);

@@ -5,7 +5,7 @@ import { parseFields } from './key-value.ts';
 
 const idMax = 0xffff_fffe;
 
-/** "NAME", or "source=NAME,target=PATH,uid=0,gid=0,mode=0400", as for --secret and --config of docker. */
+/** "NAME", or "source=NAME,target=PATH,uid=0,gid=0,mode=0400", like docker's --secret and --config. */
 export function parseFileReference(flag: string, text: string): FileReference {
   const wrong = (why: string): UsageError => new UsageError(`${flag} '${text}': ${why}`);
   if (text === '') throw wrong('name missing');
@@ -18,7 +18,7 @@ export function parseFileReference(flag: string, text: string): FileReference {
     else if (key === 'uid' || key === 'gid')
       reference = { ...reference, [key]: parseInteger(`${flag} ${key}`, value, 0, idMax) };
     else if (key === 'mode') {
-      if (!/^0?[0-7]{1,3}$/.test(value)) throw wrong('mode must be octal, as in 0400');
+      if (!/^0?[0-7]{1,3}$/.test(value)) throw wrong('mode must be octal, e.g. 0400');
       reference = { ...reference, mode: Number.parseInt(value, 8) };
     } else throw wrong(`unknown field '${key}': use source, target, uid, gid, mode`);
   }

@@ -1,7 +1,7 @@
 /** Parses pairs: labels, environment variables, and the comma-separated fields of --mount and --publish. */
 import { UsageError } from '../../cli.ts';
 
-/** ["a", "1"] of "a=1"; the value of "a" alone is empty. */
+/** ["a", "1"] from "a=1"; the value of "a" alone is empty. */
 export function splitPair(text: string): readonly [string, string] {
   const at = text.indexOf('=');
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];

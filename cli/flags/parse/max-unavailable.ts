@@ -2,7 +2,7 @@ import type { DisruptionConfig } from '#proto';
 import { UsageError } from '../../cli.ts';
 import { parseInteger } from './integer.ts';
 
-/** The limit of the API. */
+/** The API limit. */
 const countMax = 100_000;
 
 /** "N", "N%" or "none". */
@@ -16,7 +16,7 @@ export function parseMaxUnavailable(flag: string, text: string): DisruptionConfi
   }
   if (!/^\d+$/.test(text))
     throw new UsageError(
-      `${flag} '${text}': use a number of tasks, a percentage as in 25%, or none`,
+      `${flag} '${text}': use a number of tasks, a percentage such as 25%, or none`,
     );
   return { maxUnavailable: { kind: 'count', count: parseInteger(flag, text, 0, countMax) } };
 }

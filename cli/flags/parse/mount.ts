@@ -26,12 +26,12 @@ const fields = [
   ...['tmpfs-size', 'tmpfs-mode'],
 ];
 
-/** Fields of docker that are not supported, with what to do instead. */
+/** Unsupported docker fields, with what to do instead. */
 const unsupported: Readonly<Record<string, string>> = {
   consistency: 'it has no effect on Linux; omit it',
   'bind-propagation': 'mounts are always private; omit it',
   'bind-nonrecursive': 'bind mounts are always recursive; mount the directories individually',
-  'bind-recursive': 'bind mounts are always recursive, also with readonly; omit it',
+  'bind-recursive': 'bind mounts are always recursive, even with readonly; omit it',
   'bind-create-src': 'create the directory on the nodes first',
   'volume-driver': "create the volume first, with 'tsctl volume create'",
   'volume-opt': "create the volume first, with 'tsctl volume create --opt'",
@@ -61,7 +61,7 @@ export function parseMount(flag: string, text: string): Mount {
     else if (name === 'tmpfs-size')
       mount = { ...mount, tmpfsSizeBytes: parseBytes(`${flag} tmpfs-size`, value) };
     else if (name === 'tmpfs-mode') {
-      if (!/^[0-7]{1,4}$/.test(value)) throw wrong('tmpfs-mode must be octal, as in 1777');
+      if (!/^[0-7]{1,4}$/.test(value)) throw wrong('tmpfs-mode must be octal, e.g. 1777');
       mount = { ...mount, tmpfsMode: Number.parseInt(value, 8) };
     } else throw wrong(`unknown field '${key}': use ${fields.join(', ')}`);
   }

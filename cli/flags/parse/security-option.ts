@@ -23,7 +23,7 @@ export function parseSecurityOption(flag: string, text: string): Partial<Securit
       if (value === 'unconfined') return { areSystemPathsUnconfined: true };
       throw wrong('use systempaths=unconfined');
     case 'label':
-      // Containers never have one.
+      // Containers never have an SELinux label.
       if (value === 'disable') return {};
       throw wrong('SELinux labels are not supported');
     default:

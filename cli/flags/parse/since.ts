@@ -2,7 +2,7 @@ import type { Clock } from '#lib';
 import { UsageError } from '../../cli.ts';
 import { parseDuration } from './duration.ts';
 
-/** Milliseconds since the epoch of "10m" (ago), "2026-01-31T10:00:00Z" or a Unix time in seconds. */
+/** Milliseconds since the epoch from "10m" (ago), "2026-01-31T10:00:00Z" or a Unix time in seconds. */
 export function parseSince(flag: string, text: string, clock: Clock): number {
   if (/^\d+(?:\.\d+)?[a-zµ]/.test(text))
     return Math.max(0, clock.now() - parseDuration(flag, text));
@@ -10,6 +10,6 @@ export function parseSince(flag: string, text: string, clock: Clock): number {
   const atMs = /^\d{4}-\d{2}-\d{2}/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isFinite(atMs) && atMs >= 0) return atMs;
   throw new UsageError(
-    `${flag} '${text}': use a time, as in 2026-01-31T10:00:00, or a duration, as in 10m`,
+    `${flag} '${text}': use a time, e.g. 2026-01-31T10:00:00, or a duration, e.g. 10m`,
   );
 }

@@ -26,7 +26,7 @@ export function parseTaint(flag: string, text: string): Taint {
   const [pair = '', effect] = parts;
   const [key, value = ''] = splitOnce(pair, '=');
   if (key === '' || effect === undefined || parts.length > 2)
-    throw new UsageError(`${flag} '${text}': use KEY=VALUE:EFFECT, as in disk=slow:NoSchedule`);
+    throw new UsageError(`${flag} '${text}': use KEY=VALUE:EFFECT, e.g. disk=slow:NoSchedule`);
   return Taint.create({ key, value, effect: parseEffect(flag, effect, text) });
 }
 
@@ -50,7 +50,7 @@ export function isTaintNamed(flag: string, text: string): (taint: Taint) => bool
 
 /**
  * KEY tolerates every value, KEY=VALUE that one, KEY>N and KEY<N taints whose number is above or below N,
- * `*` every taint. Without an effect every effect is tolerated; SECONDS, which may be written as in 5m, go with NoExecute.
+ * `*` every taint. Without an effect every effect is tolerated; SECONDS (or a duration, e.g. 5m) requires NoExecute.
  */
 export function parseToleration(flag: string, text: string): Toleration {
   const [match = '', effectText = '', secondsText, ...rest] = text.split(':');
@@ -58,7 +58,7 @@ export function parseToleration(flag: string, text: string): Toleration {
   const [, key = '', sign, value = ''] = parsed ?? [];
   if (parsed === null || rest.length > 0 || (key === '*' && sign !== undefined))
     throw new UsageError(
-      `${flag} '${text}': use KEY[=VALUE][:EFFECT[:SECONDS]], as in disk=slow:NoExecute:60`,
+      `${flag} '${text}': use KEY[=VALUE][:EFFECT[:SECONDS]], e.g. disk=slow:NoExecute:60`,
     );
   if (/^\d/.test(effectText))
     throw new UsageError(
@@ -79,13 +79,13 @@ export function parseToleration(flag: string, text: string): Toleration {
   });
 }
 
-/** Seconds, or a duration as in 5m. */
+/** Seconds, or a duration such as 5m. */
 function parseSeconds(flag: string, text: string, whole: string): number {
   if (/^-?\d{1,9}$/.test(text)) return Number(text);
   const seconds = /^\d{1,9}[smhd]$/.test(text) ? parseDuration(flag, text) / 1_000 : Infinity;
   if (seconds < 1e9) return seconds;
   throw new UsageError(
-    `${flag} '${whole}': invalid time '${text}': use seconds, or a duration as in 5m`,
+    `${flag} '${whole}': invalid time '${text}': use seconds, or a duration such as 5m`,
   );
 }
 

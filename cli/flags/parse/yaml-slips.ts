@@ -1,4 +1,4 @@
-/** Typical mistakes in YAML files, for which the errors of the parser are not helpful. */
+/** Typical mistakes in YAML files, for which the parser's errors are not helpful. */
 import { visit } from 'yaml';
 import type { Document, YAMLError } from 'yaml';
 
@@ -11,11 +11,11 @@ const slips: readonly { readonly pattern: RegExp; readonly message: string }[] =
   { pattern: /^\s*```/m, message: 'remove the line with ```' },
   {
     pattern: /[\u00a0\u2000-\u200b\u202f\u3000]/u,
-    message: 'replace the no-break or other special space by a normal one',
+    message: 'replace the no-break or other special space with a normal one',
   },
 ];
 
-/** What is wrong with a text that is not valid YAML. `error` is the first one of `document`. */
+/** Explains why `text` is not valid YAML. `error` is the first error in `document`. */
 export function slipIn(text: string, document: Document, error: YAMLError): Slip {
   const slip = slips.find(({ pattern }) => pattern.test(text));
   if (slip !== undefined) return { offset: text.search(slip.pattern), message: slip.message };
@@ -28,7 +28,7 @@ export function slipIn(text: string, document: Document, error: YAMLError): Slip
   return { offset: start, message: `the closing ${text[start]} is missing` };
 }
 
-/** The parser notices a missing quote where the text ends, which can be many lines below. */
+/** The parser reports a missing quote where the string ends, which can be many lines below. */
 function openQuote(document: Document, end: number): number {
   let start = end;
   visit(document, {

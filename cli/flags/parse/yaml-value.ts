@@ -1,5 +1,5 @@
 /**
- * Strict parser for the YAML files of users. Values keep their original text (`1.10`, `0755`, `+49`) and are interpreted
+ * Strict parser for user-supplied YAML files. Values keep their original text (`1.10`, `0755`, `+49`) and are interpreted
  * by the parser of each field. Every usage error includes file, line and column.
  */
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml';
@@ -8,10 +8,10 @@ import { UsageError } from '../../cli.ts';
 import { nearest } from '../../suggest.ts';
 import { slipIn } from './yaml-slips.ts';
 
-/** With more known fields, an error does not list them. */
+/** Errors list the known fields only if there are at most this many. */
 const namesMax = 12;
 
-/** Limit against aliases that expand a short file to a huge one. */
+/** Guards against aliases that expand a short file to a huge one. */
 const valuesMax = 100_000;
 
 interface File {
@@ -21,13 +21,13 @@ interface File {
   valuesLeft: number;
 }
 
-/** A value of a file and its location: "web.yaml:3:7". */
+/** A value in a file and its location: "web.yaml:3:7". */
 export interface LocatedText {
   readonly text: string;
   readonly location: string;
 }
 
-/** The only document of the file. */
+/** Parses a file that must contain exactly one document. */
 export function parseYaml(name: string, text: string): YamlValue {
   const lines = new LineCounter();
   const options = { lineCounter: lines, prettyErrors: false, stringKeys: true } as const;
@@ -59,7 +59,7 @@ const isNothing = (node: unknown): boolean =>
 const nothing = /^(?:|~|null|Null|NULL)$/;
 
 export class YamlValue {
-  /** Path of the value, as in "services[0].env"; empty for the document. */
+  /** Path of the value, e.g. "services[0].env"; empty for the document. */
   readonly at: string;
   readonly #file: File;
   readonly #node: Node | null;
@@ -130,7 +130,7 @@ export class YamlValue {
   ): ReadonlyMap<string, YamlValue> {
     this.#checkGiven();
     const node = this.#node;
-    if (!isMap(node)) throw this.fail(`expected a mapping, as in 'name: value'`);
+    if (!isMap(node)) throw this.fail(`expected a mapping, e.g. 'name: value'`);
     const fields = new Map<string, YamlValue>();
     for (const { key, value } of node.items) {
       const name = isScalar(key) ? String(key.source ?? key.value) : '';

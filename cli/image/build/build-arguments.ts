@@ -1,4 +1,4 @@
-/** The command line of a builder for `build` of a Compose service. Pure. */
+/** Generates the builder's command line from a Compose service's `build` section. Pure. */
 import type { ComposeBuild, ComposeProject } from '../../compose/model.ts';
 
 export type BuilderName = 'docker buildx' | 'docker' | 'podman' | 'buildah';
@@ -6,9 +6,9 @@ export type BuilderName = 'docker buildx' | 'docker' | 'podman' | 'buildah';
 export interface BuildRequest {
   readonly builder: BuilderName;
   readonly build: ComposeBuild;
-  /** The name that the image gets, besides `build.tags`. */
+  /** The image name, in addition to `build.tags`. */
   readonly image: string;
-  /** Its secrets are those that `build.secrets` refers to. */
+  /** Defines the secrets that `build.secrets` refers to. */
   readonly project: Pick<ComposeProject, 'secrets'>;
   /** Path of a file with `dockerfile_inline`. */
   readonly inlineFile: string | undefined;
@@ -18,7 +18,7 @@ export interface BuildRequest {
 
 export interface BuildCommand {
   readonly argv: readonly string[];
-  /** Fields that this builder does not know, as in `build.sbom`. The build would be another one without them. */
+  /** Fields that this builder does not support, e.g. `build.sbom`. Ignoring them would change the build. */
   readonly unsupported: readonly string[];
 }
 
@@ -31,7 +31,7 @@ const programs: Readonly<Record<BuilderName, readonly string[]>> = {
 
 /** Only BuildKit has these. */
 const buildKitFields = ['entitlements', 'no_cache_filter', 'provenance', 'sbom'] as const;
-/** What the old builder of docker lacks in addition. */
+/** docker's legacy builder also lacks these. */
 const newFields = ['additional_contexts', 'cache_to', 'secrets', 'ssh'] as const;
 
 export function buildCommand(request: BuildRequest): BuildCommand {
@@ -73,7 +73,7 @@ export function buildCommand(request: BuildRequest): BuildCommand {
 
 const isUrl = (context: string): boolean => /^(?:https?|git|ssh):\/\/|^git@/.test(context);
 
-/** Relative to the context, whereas builders start from the working directory. */
+/** `dockerfile` is relative to the context, but builders resolve it from the working directory. */
 function dockerfileOf(build: ComposeBuild, isRemote: boolean): string | undefined {
   const { dockerfile, context } = build;
   if (dockerfile === undefined || isRemote || dockerfile.startsWith('/')) return dockerfile;

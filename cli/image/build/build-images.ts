@@ -1,4 +1,4 @@
-/** Builds the images of Compose services with a builder of this machine, and pushes them into the cluster. */
+/** Builds the images of Compose services with a local builder, and pushes them into the cluster. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { PushedImage, PushOptions } from '../push/push-image.ts';
 import { buildCommand, serviceContext } from './build-arguments.ts';
 import type { BuilderName } from './build-arguments.ts';
 
-/** The image of a service: its own name, or that of project and service, as in docker compose. */
+/** A service's image name: its `image`, or PROJECT-SERVICE as in docker compose. */
 export function imageOfService(
   project: Pick<ComposeProject, 'name' | 'services'>,
   service: string,
@@ -44,7 +44,7 @@ export async function buildImages(
         ? 'remove it'
         : 'install docker with buildx, or remove it';
     throw new UsageError(
-      `service ${service}: ${builder} has no support for ${unsupported.join(', ')}: ${hint}`,
+      `service ${service}: ${builder} does not support ${unsupported.join(', ')}: ${hint}`,
     );
   }
   const built = new Map<string, PushedImage>();
@@ -64,7 +64,7 @@ interface ServiceBuild {
   readonly build: ComposeBuild;
 }
 
-/** Services after those whose images they build on. */
+/** Sorts services so that each comes after the services whose images it builds on. */
 function inOrder(project: ComposeProject, services: readonly string[]): readonly ServiceBuild[] {
   const order = new Map<string, ServiceBuild>();
   const visit = (service: string, path: readonly string[]): void => {
@@ -116,7 +116,7 @@ async function buildOne(
     if (code === 0) return;
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `the image of service ${service} could not be built: ${lastLine(output)}`,
+      `failed to build the image for service ${service}: ${lastLine(output)}`,
     );
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-/** Reads an image archive twice: first for what is in it, then for the layers that the cluster lacks. */
+/** Reads an image archive twice: first to list its contents, then to send the layers that the cluster lacks. */
 import { createHash } from 'node:crypto';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '#lib';
@@ -18,7 +18,7 @@ export interface ArchiveParts {
   readonly files: readonly StoredBlob[];
 }
 
-/** `name`: for a single image, replaces its name. IMAGE_INVALID. */
+/** `name`: for a single image, replaces its name. IMAGE_INVALID if the archive is invalid. */
 export async function readParts(
   open: OpenArchive,
   name: string,
@@ -28,7 +28,7 @@ export async function readParts(
   const files: StoredBlob[] = [];
   const sink: BlobSink = {
     async write({ expected, sizeBytes }, source) {
-      // A node verifies the digests in names.
+      // A digest from a file name is trusted here; the node verifies it.
       const blob = expected === '' ? await hashed(source(0)) : { digest: expected, sizeBytes };
       files.push(blob);
       return blob;
@@ -41,7 +41,7 @@ export async function readParts(
   return { plan, files, layers: [...known.values()].filter(({ digest }) => wanted.has(digest)) };
 }
 
-/** An OCI layout with the images of `parts`, and of their layers only the `missing` ones. */
+/** An OCI layout with the images of `parts`, containing only the `missing` layers. */
 export async function* partialArchive(
   open: OpenArchive,
   { plan, files }: ArchiveParts,
@@ -91,7 +91,7 @@ function layersOf({ images, documents }: ArchivePlan): ReadonlySet<string> {
   const layers = new Set<string>();
   const visit = (digest: string): void => {
     const bytes = known.get(digest);
-    // Of an index, the archive may have some platforms only.
+    // The archive may contain only some of an index's platforms.
     if (bytes === undefined) return;
     known.delete(digest);
     const target = parseTarget(bytes, digest);

@@ -12,7 +12,7 @@ interface ImageTool {
   readonly save: (image: string, path: string) => readonly string[];
 }
 
-/** podman and buildah have the same images; archives of docker have layers that need no compression. */
+/** podman and buildah share one image store. The docker archive format avoids compressing the layers. */
 const tools: readonly ImageTool[] = [
   {
     name: 'docker',
@@ -39,7 +39,7 @@ interface Outcome {
 
 const outputLengthMax = 8_192;
 
-/** Runs a program; `show` gets what it prints. */
+/** Runs a program; `show` receives its output. */
 export async function runTool(
   argv: readonly string[],
   env: Env,

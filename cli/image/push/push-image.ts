@@ -1,4 +1,4 @@
-/** Sends images of this machine into the cluster: only the layers that no node has, and only once. */
+/** Pushes local images to the cluster: only the layers that no node has, and only once. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ export interface PushOptions {
 }
 
 export interface PushedImage {
-  /** As in `web:1`. */
+  /** E.g. `web:1`. */
   readonly name: string;
   readonly digest: string;
 }
@@ -62,7 +62,7 @@ export async function pushArchiveFile(
     const words = why === 'ENOENT' ? 'no such file' : why;
     throw new ClusterError('INVALID_ARGUMENT', `cannot read archive ${path}: ${words}`);
   }
-  // It is read twice.
+  // The archive is read twice, so standard input is copied to a file first.
   return await withTemporaryFile(cli, async (copy) => {
     await pipeline(process.stdin, createWriteStream(copy), { signal: cli.signal });
     return await pushArchive(cli, () => createReadStream(copy), name, options);

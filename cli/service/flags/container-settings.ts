@@ -1,4 +1,4 @@
-/** Flags that set a single value of the container. */
+/** Flags that set a single container field. */
 import { UsageError } from '../../cli.ts';
 import { parseDuration } from '../../flags/parse/duration.ts';
 import { splitWords } from '../../flags/parse/shell-words.ts';
@@ -9,7 +9,7 @@ export const containerSettings: readonly Setting[] = [
   {
     flag: '--entrypoint',
     value: '<command>',
-    help: 'overwrite the default entrypoint of the image',
+    help: "override the image's default entrypoint",
     set: (spec, value, flag) =>
       editContainer(spec, (container) => ({ ...container, command: splitWords(flag, value) })),
   },
@@ -29,7 +29,7 @@ export const containerSettings: readonly Setting[] = [
   {
     flag: '--hostname',
     value: '<name>',
-    help: 'container host name',
+    help: 'container hostname',
     set: (spec, hostname) => editTask(spec, (task) => ({ ...task, hostname })),
   },
   {
@@ -47,7 +47,7 @@ export const containerSettings: readonly Setting[] = [
   {
     flag: '--stop-signal',
     value: '<signal>',
-    help: 'signal to stop the container (default: that of the image, or SIGTERM)',
+    help: "signal to stop the container (default: the image's stop signal, or SIGTERM)",
     set: (spec, value, flag) =>
       editContainer(spec, (container) => ({ ...container, stopSignal: parseSignal(flag, value) })),
   },
@@ -67,5 +67,5 @@ function parseSignal(flag: string, text: string): string {
   const word = text.toUpperCase();
   if (/^(?:SIG)?[A-Z][A-Z0-9+-]{1,10}$/.test(word))
     return word.startsWith('SIG') ? word : `SIG${word}`;
-  throw new UsageError(`${flag} '${text}': use a signal name, as in SIGTERM`);
+  throw new UsageError(`${flag} '${text}': use a signal name, e.g. SIGTERM`);
 }

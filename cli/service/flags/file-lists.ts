@@ -5,7 +5,7 @@ import { containerOf, editContainer } from '../spec/edit.ts';
 import type { ListFlag } from './list-flag.ts';
 import { merged } from './merged.ts';
 
-/** Set by the cluster in a stored spec, where `source` is an ID. */
+/** `name` is set by the cluster in a stored spec, where `source` is an ID. */
 const nameOf = ({ name, source }: FileReference): string => name || source;
 const targetOf = (one: FileReference): string => one.target || nameOf(one);
 
@@ -14,7 +14,12 @@ function fileList(kind: 'secret' | 'config', path: string): ListFlag {
   return {
     flag: `--${kind}`,
     value: `<${kind}>`,
-    help: `${kind} as a file (${path}): its name, or source=NAME,target=PATH; more fields are uid, gid, mode (0444)`,
+    help: {
+      create: `mount a ${kind} as a file`,
+      add: `add or update a ${kind}`,
+      details: `: NAME (mounted at ${path}) or source=NAME,target=PATH; other fields are uid, gid, mode (default 0444)`,
+      remove: `remove a ${kind}`,
+    },
     key: `<${kind}>`,
     add: (spec, texts, flag) =>
       editContainer(spec, (container) => ({

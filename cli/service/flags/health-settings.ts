@@ -1,4 +1,4 @@
-/** Flags about health and readiness checks. */
+/** Flags for health and readiness checks. */
 import { HealthCheck } from '#proto';
 import type { ContainerSpec, ServiceSpec } from '#proto';
 import { UsageError } from '../../cli.ts';
@@ -12,7 +12,7 @@ const portMax = 65_535;
 
 type Field = 'health' | 'readiness';
 
-/** Removes the whole check if nothing of it is set. */
+/** Removes the whole check if none of its fields is set. */
 function editCheck(
   spec: ServiceSpec,
   field: Field,
@@ -21,7 +21,7 @@ function editCheck(
   return editContainer(spec, (container): ContainerSpec => {
     const { [field]: present = HealthCheck.create(), ...rest } = container;
     if (changes === undefined) return rest as ContainerSpec;
-    // Any other setting enables the check of the image again.
+    // Any other setting re-enables the image's check.
     const test = present.test?.kind === 'isDisabled' ? undefined : present.test;
     const check: HealthCheck = { ...present, test, ...changes };
     const isEmpty = Object.values(check).every((value) => value === undefined);
@@ -36,7 +36,7 @@ const editHealth = (spec: ServiceSpec, changes: Partial<HealthCheck>): ServiceSp
 function parseHttp(flag: string, text: string): HealthCheck['test'] {
   const [, port = '0', path] = /^:?(\d{1,5})?(\/[!-~]*)$/.exec(text) ?? [];
   if (path === undefined || Number(port) > portMax)
-    throw new UsageError(`${flag} '${text}': use [PORT]/PATH, as in 8080/healthz`);
+    throw new UsageError(`${flag} '${text}': use [PORT]/PATH, e.g. 8080/healthz`);
   return { kind: 'http', http: { port: Number(port), path } };
 }
 
@@ -44,7 +44,7 @@ function parseHttp(flag: string, text: string): HealthCheck['test'] {
 function parseGrpc(flag: string, text: string): HealthCheck['test'] {
   const [, port = '0', service = ''] = /^(\d{1,5})(?:\/([!-~]+))?$/.exec(text) ?? [];
   if (Number(port) < 1 || Number(port) > portMax)
-    throw new UsageError(`${flag} '${text}': use PORT[/SERVICE], as in 50051/shop.Cart`);
+    throw new UsageError(`${flag} '${text}': use PORT[/SERVICE], e.g. 50051/shop.Cart`);
   return { kind: 'grpc', grpc: { port: Number(port), service } };
 }
 
@@ -66,12 +66,12 @@ const time = (name: string, field: TimeField, help: string): Setting => ({
     editHealth(spec, { [field]: parseDuration(flag, value) || undefined }),
 });
 
-/** An empty command, 0 and 0s reset a value to that of the image. */
+/** An empty command, 0 and 0s reset a value to the image's. */
 export const healthSettings: readonly Setting[] = [
   {
     flag: '--health-cmd',
     value: '<command>',
-    help: 'command to check health, run in the container by its shell (default: that of the image)',
+    help: "shell command to run in the container to check health (default: the image's health check)",
     conflicts: otherTests('healthCmd'),
     set: (spec, line) =>
       editHealth(spec, {
@@ -82,38 +82,46 @@ export const healthSettings: readonly Setting[] = [
   {
     flag: '--health-http',
     value: '<[port]/path>',
-    help: 'check health by an HTTP request, as in 8080/healthz; 200 to 399 = healthy',
+    help: 'check health with an HTTP request, e.g. 8080/healthz; status 200 to 399 is healthy',
     conflicts: otherTests('healthHttp'),
     set: (spec, value, flag) => editHealth(spec, { test: parseHttp(flag, value) }),
   },
   {
     flag: '--health-tcp',
     value: '<port>',
-    help: 'check health by a connection to this port',
+    help: 'check health with a TCP connection to this port',
     conflicts: otherTests('healthTcp'),
     set: (spec, value, flag) => editHealth(spec, { test: parseTcp(flag, value) }),
   },
   {
     flag: '--health-grpc',
     value: '<port[/service]>',
-    help: 'check health by the standard gRPC health service, as in 50051 or 50051/shop.Cart',
+    help: 'check health with the standard gRPC health service, e.g. 50051 or 50051/shop.Cart',
     conflicts: otherTests('healthGrpc'),
     set: (spec, value, flag) => editHealth(spec, { test: parseGrpc(flag, value) }),
   },
   time('interval', 'intervalMs', 'time between health checks (default 30s)'),
-  time('timeout', 'timeoutMs', 'maximum time for a health check (default 30s)'),
-  time('start-period', 'startPeriodMs', 'time in which failed checks do not count (default 0s)'),
-  time('start-interval', 'startIntervalMs', 'time between checks in the start period (default 5s)'),
+  time('timeout', 'timeoutMs', 'maximum time to allow one health check to run (default 30s)'),
+  time(
+    'start-period',
+    'startPeriodMs',
+    'start period during which failed checks are not counted (default 0s)',
+  ),
+  time(
+    'start-interval',
+    'startIntervalMs',
+    'time between checks during the start period (default 5s)',
+  ),
   {
     flag: '--health-retries',
     value: '<n>',
-    help: 'consecutive failures until a task is replaced (default 3)',
+    help: 'consecutive failures before a task is replaced (default 3)',
     set: (spec, value, flag) =>
       editHealth(spec, { retries: parseInteger(flag, value, 0, countMax) || undefined }),
   },
   {
     flag: '--no-healthcheck',
-    help: 'disable health checks, also that of the image',
+    help: "disable all health checks, including the image's",
     conflicts: [
       ...otherTests('noHealthcheck'),
       ...['healthInterval', 'healthTimeout', 'healthStartPeriod'],
@@ -158,18 +166,32 @@ export const readinessSettings: readonly Setting[] = [
   readyTest(
     'Cmd',
     '<command>',
-    'command run in the container; the task receives connections only while it succeeds',
+    'shell command to run in the container to check readiness; a task only receives connections while it is ready',
     (_flag, line) => ({ kind: 'command', command: { args: [line], isShell: true } }),
   ),
-  readyTest('Http', '<[port]/path>', 'the same with an HTTP request, as in 8080/ready', parseHttp),
-  readyTest('Tcp', '<port>', 'the same with a connection to this port', parseTcp),
-  readyTest('Grpc', '<port[/service]>', 'the same with the gRPC health service', parseGrpc),
+  readyTest(
+    'Http',
+    '<[port]/path>',
+    'check readiness with an HTTP request, e.g. 8080/ready',
+    parseHttp,
+  ),
+  readyTest('Tcp', '<port>', 'check readiness with a TCP connection to this port', parseTcp),
+  readyTest(
+    'Grpc',
+    '<port[/service]>',
+    'check readiness with the standard gRPC health service',
+    parseGrpc,
+  ),
   readyTime('interval', 'intervalMs', 'time between readiness checks (default 5s)'),
-  readyTime('timeout', 'timeoutMs', 'maximum time for a readiness check (default 5s)'),
+  readyTime(
+    'timeout',
+    'timeoutMs',
+    'maximum time to allow one readiness check to run (default 5s)',
+  ),
   {
     flag: '--ready-retries',
     value: '<n>',
-    help: 'consecutive failures until a task gets no more connections (default 3)',
+    help: 'consecutive failures before a task stops receiving connections (default 3)',
     set: (spec, value, flag) =>
       editCheck(spec, 'readiness', {
         retries: parseInteger(flag, value, 0, countMax) || undefined,

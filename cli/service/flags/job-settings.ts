@@ -1,4 +1,4 @@
-/** Flags of jobs. */
+/** Flags for jobs. */
 import { ConcurrencyPolicy } from '#proto';
 import { parseChoice } from '../../flags/parse/choice.ts';
 import { parseDuration } from '../../flags/parse/duration.ts';
@@ -17,7 +17,7 @@ export const jobSettings: readonly Setting[] = [
   {
     flag: '--max-concurrent',
     value: '<n>',
-    help: 'number of tasks that run at once (default: --replicas)',
+    help: 'maximum number of tasks to run concurrently (default: --replicas)',
     set: (spec, value, flag) => {
       const maxConcurrent = parseInteger(flag, value, 0, replicasMax);
       return editReplicatedJob(spec, flag, (part) => ({ ...part, maxConcurrent }));
@@ -26,7 +26,7 @@ export const jobSettings: readonly Setting[] = [
   {
     flag: '--backoff-limit',
     value: '<n>',
-    help: 'number of failed tasks that the job tolerates (default 6, or --replicas if higher)',
+    help: 'number of task failures to tolerate before the job fails (default 6, or --replicas if higher)',
     set: (spec, value, flag) => {
       const backoffLimit = parseInteger(flag, value, 0, countMax);
       return editJob(spec, (job) => ({ ...job, backoffLimit }));
@@ -35,21 +35,21 @@ export const jobSettings: readonly Setting[] = [
   {
     flag: '--deadline',
     value: '<duration>',
-    help: 'time after which a job that is not complete fails; 0 = no limit (default 0)',
+    help: 'maximum time for the job to complete before it fails; 0 = no limit (default 0)',
     set: (spec, value, flag) =>
       editJob(spec, (job) => ({ ...job, deadlineMs: parseDuration(flag, value) })),
   },
   {
     flag: '--ttl',
     value: '<duration>',
-    help: 'time after its end when the job is removed (default: never)',
+    help: 'remove the job this long after it finishes (default: never)',
     set: (spec, value, flag) =>
       editJob(spec, (job) => ({ ...job, ttlMs: parseDuration(flag, value) })),
   },
   {
     flag: '--schedule',
     value: '<cron>',
-    help: "when to run the job, as in '0 3 * * *' or @daily; '' = at once",
+    help: "cron schedule for the job, e.g. '0 3 * * *' or @daily; '' = run immediately",
     set: (spec, value) =>
       value === ''
         ? editJob(spec, (job) => ({ ...job, schedule: undefined }))
@@ -58,13 +58,13 @@ export const jobSettings: readonly Setting[] = [
   {
     flag: '--timezone',
     value: '<name>',
-    help: 'time zone of the schedule, as in Europe/Paris (default UTC)',
+    help: 'time zone for the schedule, e.g. Europe/Paris (default UTC)',
     set: (spec, value) => editSchedule(spec, (schedule) => ({ ...schedule, timezone: value })),
   },
   {
     flag: '--concurrency',
     value: '<policy>',
-    help: 'if the previous run is in progress: allow, forbid (skip) or replace (default allow)',
+    help: 'what to do if the previous run is still in progress: allow, forbid (skip) or replace (default allow)',
     set: (spec, value, flag) => {
       const concurrency = parseChoice<ConcurrencyPolicy>(flag, value, policies);
       return editSchedule(spec, (schedule) => ({ ...schedule, concurrency }));

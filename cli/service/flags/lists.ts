@@ -8,7 +8,7 @@ import { parseEnv, parseLabel, splitPair } from '../../flags/parse/key-value.ts'
 import { parseMount } from '../../flags/parse/mount.ts';
 import { containerOf, editContainer, editPlacement } from '../spec/edit.ts';
 import { fileLists } from './file-lists.ts';
-import type { Env, ListFlag } from './list-flag.ts';
+import type { Env, ListFlag, ListHelp } from './list-flag.ts';
 import { merged } from './merged.ts';
 import { networkLists } from './network-lists.ts';
 import { placementLists } from './placement-lists.ts';
@@ -24,7 +24,7 @@ type Pairs = Readonly<Record<string, string>>;
 
 function pairList(
   flag: string,
-  help: string,
+  help: ListHelp,
   read: (spec: ServiceSpec) => Pairs,
   write: (spec: ServiceSpec, pairs: Pairs) => ServiceSpec,
 ): ListFlag {
@@ -57,7 +57,12 @@ const envName = (text: string): string => splitPair(text)[0];
 const envList: ListFlag = {
   flag: '-e, --env',
   value: '<name=value>',
-  help: 'environment variable; NAME alone takes its value from the current environment',
+  help: {
+    create: 'set an environment variable',
+    add: 'add or update an environment variable',
+    details: '; NAME alone takes its value from the current environment',
+    remove: 'remove an environment variable',
+  },
   key: '<name>',
   add: (spec, texts, flag, env) =>
     editContainer(spec, (container) => ({
@@ -79,7 +84,13 @@ const envList: ListFlag = {
 const mountList: ListFlag = {
   flag: '--mount',
   value: '<mount>',
-  help: 'volume, cluster, bind or tmpfs mount, as in type=bind,source=/srv,target=/data; more fields are readonly, existing, volume-nocopy, tmpfs-size, tmpfs-mode',
+  help: {
+    create: 'attach a volume, cluster, bind or tmpfs mount',
+    add: 'add or update a volume, cluster, bind or tmpfs mount',
+    details:
+      ', e.g. type=bind,source=/srv,target=/data; other fields are readonly, existing, volume-nocopy, tmpfs-size, tmpfs-mode',
+    remove: 'remove a mount by its target path',
+  },
   key: '<target>',
   add: (spec, texts, flag) =>
     editContainer(spec, (container) => ({
@@ -104,7 +115,11 @@ export const listGroups: readonly FlagGroup<ListFlag>[] = [
     flags: [
       pairList(
         '-l, --label',
-        'service label',
+        {
+          create: 'set a service label',
+          add: 'add or update a service label',
+          remove: 'remove a label by its key',
+        },
         (spec) => spec.labels,
         (spec, labels) => ({ ...spec, labels }),
       ),
@@ -116,21 +131,33 @@ export const listGroups: readonly FlagGroup<ListFlag>[] = [
       envList,
       pairList(
         '--container-label',
-        'container label',
+        {
+          create: 'set a container label',
+          add: 'add or update a container label',
+          remove: 'remove a container label by its key',
+        },
         (spec) => containerOf(spec).labels,
         (spec, labels) => editContainer(spec, (container) => ({ ...container, labels })),
       ),
       textList(
         '--group',
         '<group>',
-        'supplementary group of the container user',
+        {
+          create: 'add a supplementary user group to the container',
+          add: 'add a supplementary user group to the container',
+          remove: 'remove a supplementary user group from the container',
+        },
         (spec) => containerOf(spec).groups,
         (spec, groups) => editContainer(spec, (container) => ({ ...container, groups })),
       ),
       textList(
         '--cap-add',
         '<capability>',
-        'Linux capability to add',
+        {
+          create: 'add a Linux capability',
+          add: 'add a Linux capability',
+          remove: 'stop adding a Linux capability',
+        },
         (spec) => containerOf(spec).capabilityAdd,
         (spec, capabilityAdd) =>
           editContainer(spec, (container) => ({ ...container, capabilityAdd })),
@@ -138,14 +165,22 @@ export const listGroups: readonly FlagGroup<ListFlag>[] = [
       textList(
         '--cap-drop',
         '<capability>',
-        'Linux capability to drop',
+        {
+          create: 'drop a Linux capability',
+          add: 'drop a Linux capability',
+          remove: 'stop dropping a Linux capability',
+        },
         (spec) => containerOf(spec).capabilityDrop,
         (spec, capabilityDrop) =>
           editContainer(spec, (container) => ({ ...container, capabilityDrop })),
       ),
       pairList(
         '--sysctl',
-        'sysctl option',
+        {
+          create: 'set a sysctl option',
+          add: 'add or update a sysctl option',
+          remove: 'remove a sysctl option',
+        },
         (spec) => containerOf(spec).sysctls,
         (spec, sysctls) => editContainer(spec, (container) => ({ ...container, sysctls })),
       ),
@@ -161,7 +196,12 @@ export const listGroups: readonly FlagGroup<ListFlag>[] = [
       textList(
         '--constraint',
         '<expression>',
-        'placement constraint, as in node.labels.zone==a',
+        {
+          create: 'add a placement constraint',
+          add: 'add a placement constraint',
+          details: ', e.g. node.labels.zone==a',
+          remove: 'remove a placement constraint',
+        },
         (spec) => spec.task?.placement?.constraints ?? [],
         (spec, constraints) => editPlacement(spec, (part) => ({ ...part, constraints })),
         checkConstraint,
@@ -169,13 +209,23 @@ export const listGroups: readonly FlagGroup<ListFlag>[] = [
       textList(
         '--placement-pref',
         '<preference>',
-        'placement preference, as in spread=node.labels.zone',
+        {
+          create: 'add a placement preference',
+          add: 'add a placement preference',
+          details: ', e.g. spread=node.labels.zone',
+          remove: 'remove a placement preference',
+        },
         (spec) => spec.task?.placement?.preferences ?? [],
         (spec, preferences) => editPlacement(spec, (part) => ({ ...part, preferences })),
       ),
       pairList(
         '--node-selector',
-        'label that nodes must have, as in disk=ssd',
+        {
+          create: 'require a node label',
+          add: 'add or update a required node label',
+          details: ', e.g. disk=ssd',
+          remove: 'remove a required node label by its key',
+        },
         (spec) => spec.task?.placement?.nodeSelector ?? {},
         (spec, nodeSelector) => editPlacement(spec, (part) => ({ ...part, nodeSelector })),
       ),

@@ -4,13 +4,13 @@ import type { ServiceSpec } from '#proto';
 import { UsageError } from '../../cli.ts';
 import { parseNetwork } from '../../flags/parse/network.ts';
 import { editTask } from '../spec/edit.ts';
-import type { ListFlag } from './list-flag.ts';
+import type { ListFlag, ListHelp } from './list-flag.ts';
 import { merged } from './merged.ts';
 import { textList } from './text-list.ts';
 
 type DnsField = 'nameservers' | 'search' | 'options';
 
-function dnsList(flag: string, value: string, help: string, field: DnsField): ListFlag {
+function dnsList(flag: string, value: string, help: ListHelp, field: DnsField): ListFlag {
   return textList(
     flag,
     value,
@@ -28,7 +28,12 @@ function dnsList(flag: string, value: string, help: string, field: DnsField): Li
 const networkList: ListFlag = {
   flag: '--network',
   value: '<network>',
-  help: 'network to attach to: NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS with an ip for each slot',
+  help: {
+    create: 'attach to a network',
+    add: 'add or update a network attachment',
+    details: ': NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS with one ip per slot',
+    remove: 'remove a network attachment',
+  },
   key: '<network>',
   add: (spec, texts, flag) =>
     editTask(spec, (task) => {
@@ -77,17 +82,53 @@ export const networkLists: readonly ListFlag[] = [
   textList(
     '--allow-from',
     '<service>',
-    'service that may connect to this one on isolated networks',
+    {
+      create: 'allow a service to connect to this one on isolated networks',
+      add: 'allow a service to connect to this one on isolated networks',
+      remove: 'stop allowing a service to connect to this one',
+    },
     (spec) => spec.allowFrom,
     (spec, allowFrom) => ({ ...spec, allowFrom }),
   ),
-  dnsList('--dns', '<address>', 'DNS server for external names', 'nameservers'),
-  dnsList('--dns-search', '<domain>', 'DNS search domain', 'search'),
-  dnsList('--dns-option', '<option>', 'DNS option, as in ndots:2', 'options'),
+  dnsList(
+    '--dns',
+    '<address>',
+    {
+      create: 'set a custom DNS server for external names',
+      add: 'add a custom DNS server for external names',
+      remove: 'remove a custom DNS server',
+    },
+    'nameservers',
+  ),
+  dnsList(
+    '--dns-search',
+    '<domain>',
+    {
+      create: 'set a custom DNS search domain',
+      add: 'add a custom DNS search domain',
+      remove: 'remove a custom DNS search domain',
+    },
+    'search',
+  ),
+  dnsList(
+    '--dns-option',
+    '<option>',
+    {
+      create: 'set a DNS option',
+      add: 'add a DNS option',
+      details: ', e.g. ndots:2',
+      remove: 'remove a DNS option',
+    },
+    'options',
+  ),
   textList(
     '--host',
     '<name:address>',
-    'host-to-IP mapping for /etc/hosts',
+    {
+      create: 'add a host-to-IP mapping to /etc/hosts',
+      add: 'add a host-to-IP mapping to /etc/hosts',
+      remove: 'remove a host-to-IP mapping',
+    },
     (spec) => spec.task?.hosts ?? [],
     (spec, hosts) => editTask(spec, (task) => ({ ...task, hosts })),
     checkHost,

@@ -16,13 +16,13 @@ import {
 } from '../../flags/parse/placement-text.ts';
 import { parseToleration, tolerationId } from '../../flags/parse/taint.ts';
 import { editPlacement } from '../spec/edit.ts';
-import type { ListFlag } from './list-flag.ts';
+import type { ListFlag, ListHelp } from './list-flag.ts';
 import { merged } from './merged.ts';
 
 interface Items<T> {
   readonly flag: string;
   readonly value: string;
-  readonly help: string;
+  readonly help: ListHelp;
   readonly parse: (flag: string, text: string) => T;
   /** Items with the same id replace each other, and -rm removes by id. */
   readonly id: (item: T) => string;
@@ -61,7 +61,12 @@ export const placementLists: readonly ListFlag[] = [
   placementList({
     flag: '--node-affinity',
     value: '<rule>',
-    help: "node affinity, as in 'zone in (a,b),disk!=hdd'; with a weight it is a preference, as in '50:gpus>2'",
+    help: {
+      create: 'add a node affinity rule',
+      add: 'add or update a node affinity rule',
+      details: ", e.g. 'zone in (a,b),disk!=hdd'; a weight makes it a preference, e.g. '50:gpus>2'",
+      remove: 'remove a node affinity rule',
+    },
     parse: parseNodeAffinity,
     id: nodeRuleId,
     text: nodeRuleText,
@@ -71,7 +76,13 @@ export const placementLists: readonly ListFlag[] = [
   placementList({
     flag: '--toleration',
     value: '<taint>',
-    help: "taint to tolerate: KEY[=VALUE][:EFFECT[:SECONDS]], as in disk=slow:NoExecute:60, or '*' for all",
+    help: {
+      create: 'tolerate a taint',
+      add: 'add or update a toleration',
+      details:
+        ": KEY[=VALUE][:EFFECT[:SECONDS]], e.g. disk=slow:NoExecute:60, or '*' for all taints",
+      remove: 'remove a toleration',
+    },
     parse: parseToleration,
     id: tolerationId,
     text: tolerationText,
@@ -81,7 +92,12 @@ export const placementLists: readonly ListFlag[] = [
   placementList({
     flag: '--affinity',
     value: '<rule>',
-    help: 'place near other tasks: [WEIGHT:]TASKS@KEY, as in db@node.labels.zone or 50:app=web@zone',
+    help: {
+      create: 'place tasks near other tasks',
+      add: 'add or update an affinity rule',
+      details: ': [WEIGHT:]TASKS@KEY, e.g. db@node.labels.zone or 50:app=web@zone',
+      remove: 'remove an affinity rule',
+    },
     parse: parseAffinity,
     id: affinityId,
     text: affinityText,
@@ -91,7 +107,12 @@ export const placementLists: readonly ListFlag[] = [
   placementList({
     flag: '--anti-affinity',
     value: '<rule>',
-    help: 'place away from other tasks, as in self@node.hostname',
+    help: {
+      create: 'place tasks away from other tasks',
+      add: 'add or update an anti-affinity rule',
+      details: ', e.g. self@node.hostname',
+      remove: 'remove an anti-affinity rule',
+    },
     parse: parseAffinity,
     id: affinityId,
     text: affinityText,
@@ -101,7 +122,12 @@ export const placementLists: readonly ListFlag[] = [
   placementList({
     flag: '--spread',
     value: '<rule>',
-    help: 'spread tasks evenly: KEY[:MAX_SKEW][:soft], as in node.labels.zone:2',
+    help: {
+      create: 'spread tasks evenly',
+      add: 'add or update a spread rule',
+      details: ': KEY[:MAX_SKEW][:soft], e.g. node.labels.zone:2',
+      remove: 'remove a spread rule',
+    },
     parse: parseSpread,
     id: spreadId,
     text: spreadText,

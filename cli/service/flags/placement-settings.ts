@@ -36,7 +36,7 @@ export const placementSettings: readonly Setting[] = [
   {
     flag: '--priority',
     value: '<n>',
-    help: 'scheduling priority; higher values are placed first (default 0)',
+    help: 'scheduling priority; tasks with a higher priority are scheduled first (default 0)',
     set: (spec, value, flag) =>
       editPlacement(spec, (part) => ({
         ...part,
@@ -46,7 +46,7 @@ export const placementSettings: readonly Setting[] = [
   {
     flag: '--preemption-policy',
     value: '<policy>',
-    help: 'tasks that may be preempted: lower-priority or never (default lower-priority)',
+    help: 'which tasks this service may preempt: lower-priority or never (default lower-priority)',
     set: (spec, value, flag) =>
       editPlacement(spec, (part) => ({
         ...part,
@@ -56,13 +56,13 @@ export const placementSettings: readonly Setting[] = [
   {
     flag: '--max-unavailable',
     value: '<n|n%>',
-    help: 'disruption budget: tasks that may be down during drains, preemption and rebalancing, or none for no budget',
+    help: 'disruption budget: maximum number of tasks that may be unavailable during drains, preemption and rebalancing; none = no budget',
     set: (spec, value, flag) => ({ ...spec, disruption: parseMaxUnavailable(flag, value) }),
   },
   {
     flag: '--on-volume-loss',
     value: '<action>',
-    help: 'if the node with the data of a volume is lost: wait or empty (default wait)',
+    help: "action when a volume's node is lost: wait or empty; empty starts the task elsewhere with an empty volume (default wait)",
     set: (spec, value, flag) => ({ ...spec, volumeLoss: parseChoice(flag, value, lossActions) }),
   },
 ];

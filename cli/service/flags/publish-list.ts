@@ -8,7 +8,7 @@ import type { ListFlag } from './list-flag.ts';
 const protocolOf = ({ protocol }: PortConfig): string =>
   (ProtocolNames[protocol] ?? '').toLowerCase();
 
-/** As in 8080:80/tcp. */
+/** E.g. 8080:80/tcp. */
 function portText(port: PortConfig): string {
   const host = boundAddress(port);
   const published = port.publishedPort === 0 ? '' : `${port.publishedPort}:`;
@@ -41,7 +41,13 @@ function isNamed(flag: string, text: string): (port: PortConfig) => boolean {
 export const publishList: ListFlag = {
   flag: '-p, --publish',
   value: '<port>',
-  help: 'port to publish, as in 8080:80/udp, or published=8080,target=80,mode=host; more fields are protocol, ip',
+  help: {
+    create: 'publish a port',
+    add: 'add a published port',
+    details:
+      ', e.g. 8080:80/udp or published=8080,target=80,mode=host; other fields are protocol, ip',
+    remove: 'remove a published port',
+  },
   key: '<port>',
   // A target can be published on several ports, as in docker.
   add: (spec, texts, flag) =>

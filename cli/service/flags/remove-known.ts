@@ -2,7 +2,7 @@ import { ClusterError } from '#lib';
 import type { ServiceSpec } from '#proto';
 import type { ListFlag } from './list-flag.ts';
 
-/** Existing entries that an error lists. */
+/** Maximum number of existing entries to list in an error. */
 const shownMax = 20;
 
 /** The error for a name that is not among `keys`; it lists those that are. */

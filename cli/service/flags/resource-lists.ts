@@ -14,7 +14,12 @@ function parseGeneric(flag: string, text: string): readonly [string, number] {
 export const genericResourceList: ListFlag = {
   flag: '--generic-resource',
   value: '<kind=n>',
-  help: "user-defined resource to reserve, as in gpu=1 (see 'tesserad --node-generic-resource')",
+  help: {
+    create: 'reserve a user-defined resource',
+    add: 'add or update a user-defined resource reservation',
+    details: ", e.g. gpu=1; see 'tesserad --node-generic-resource'",
+    remove: 'remove a user-defined resource reservation',
+  },
   key: '<kind>',
   add: (spec, texts, flag) =>
     editResources(spec, 'reservations', (part) => ({

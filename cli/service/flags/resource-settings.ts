@@ -12,14 +12,14 @@ const sizeSettings: readonly Setting[] = (['limit', 'reserve'] as const).flatMap
     {
       flag: `--${word}-cpu`,
       value: '<cpus>',
-      help: word === 'limit' ? 'limit CPUs, as in 0.5' : 'reserve CPUs, as in 0.5',
+      help: word === 'limit' ? 'limit CPUs, e.g. 0.5' : 'reserve CPUs, e.g. 0.5',
       set: (spec, value, flag) =>
         editResources(spec, side, (part) => ({ ...part, cpuNano: parseCpu(flag, value) })),
     },
     {
       flag: `--${word}-memory`,
       value: '<bytes>',
-      help: `${word} memory, as in 64m or 1GiB`,
+      help: `${word} memory, e.g. 64m or 1GiB`,
       set: (spec, value, flag) =>
         editResources(spec, side, (part) => ({ ...part, memoryBytes: parseBytes(flag, value) })),
     },
@@ -39,8 +39,8 @@ const pidsSetting = (flag: string, side: 'limits' | 'reservations', help: string
 });
 
 const pidsSettings: readonly Setting[] = [
-  pidsSetting('--limit-pids', 'limits', 'limit the number of processes; 0 = unlimited (default 0)'),
-  pidsSetting('--reserve-pids', 'reservations', 'reserve a number of processes'),
+  pidsSetting('--limit-pids', 'limits', 'maximum number of processes; 0 = unlimited (default 0)'),
+  pidsSetting('--reserve-pids', 'reservations', 'number of processes to reserve'),
 ];
 
 export const resourceSettings: readonly Setting[] = [...sizeSettings, ...pidsSettings];

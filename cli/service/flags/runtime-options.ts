@@ -21,7 +21,7 @@ export const processSettings: readonly Setting[] = [
   },
   {
     flag: '--privileged',
-    help: 'give extended privileges to the container, on nodes that allow it',
+    help: 'give extended privileges to the container (only on nodes that allow it)',
     set: (spec, value) =>
       editContainer(spec, (container) => ({ ...container, isPrivileged: value === 'true' })),
   },
@@ -31,7 +31,7 @@ export const memorySettings: readonly Setting[] = [
   {
     flag: '--memory-swap',
     value: '<bytes>',
-    help: 'total of memory and swap, with --limit-memory; -1 = unlimited (default: twice the memory limit)',
+    help: 'limit for memory plus swap, used with --limit-memory; -1 = unlimited (default: twice the memory limit)',
     set: (spec, value, flag) =>
       editTask(spec, (task) => {
         const resources = task.resources ?? ResourceRequirements.create();
@@ -44,7 +44,7 @@ export const memorySettings: readonly Setting[] = [
   {
     flag: '--oom-score-adj',
     value: '<n>',
-    help: 'OOM preference of the kernel, -1000 to 1000 (default 0)',
+    help: 'OOM score adjustment, -1000 to 1000 (default 0)',
     set: (spec, value, flag) =>
       editContainer(spec, (container) => ({
         ...container,
@@ -57,7 +57,7 @@ export const memorySettings: readonly Setting[] = [
 function parseUlimit(flag: string, text: string): Ulimit {
   const [, name = '', soft = '', hard = soft] = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(text) ?? [];
   if (name === '')
-    throw new UsageError(`${flag} '${text}': use NAME=SOFT[:HARD], as in nofile=1024:4096`);
+    throw new UsageError(`${flag} '${text}': use NAME=SOFT[:HARD], e.g. nofile=1024:4096`);
   const limit = (value: string): number => parseInteger(`${flag} ${name}`, value, -1);
   return { name, soft: limit(soft), hard: limit(hard) };
 }
@@ -69,14 +69,19 @@ function parseDevice(flag: string, text: string): DeviceMapping {
   const [target = '', ...more] = rest;
   if (source.startsWith('/') && more.length === 0) return { source, target, access };
   throw new UsageError(
-    `${flag} '${text}': use /dev/PATH[:PATH-IN-CONTAINER][:rwm], as in /dev/fuse`,
+    `${flag} '${text}': use /dev/PATH[:PATH-IN-CONTAINER][:rwm], e.g. /dev/fuse`,
   );
 }
 
 const ulimitList: ListFlag = {
   flag: '--ulimit',
   value: '<name=soft[:hard]>',
-  help: 'ulimit, as in nofile=1024:4096; -1 = unlimited',
+  help: {
+    create: 'set a ulimit',
+    add: 'add or update a ulimit',
+    details: ', e.g. nofile=1024:4096; -1 = unlimited',
+    remove: 'remove a ulimit',
+  },
   key: '<name>',
   add: (spec, texts, flag) =>
     editContainer(spec, (container) => ({
@@ -98,7 +103,12 @@ const ulimitList: ListFlag = {
 const deviceList: ListFlag = {
   flag: '--device',
   value: '<device>',
-  help: 'device of the node, as in /dev/fuse or /dev/sda:/dev/disk:r, on nodes that allow it',
+  help: {
+    create: 'add a host device to the container',
+    add: 'add or update a host device',
+    details: ', e.g. /dev/fuse or /dev/sda:/dev/disk:r; only on nodes that allow it',
+    remove: 'remove a device by its host path',
+  },
   key: '<path>',
   add: (spec, texts, flag) =>
     editContainer(spec, (container) => ({
@@ -130,7 +140,13 @@ const securityFields: Readonly<Record<string, keyof SecurityOptions>> = {
 const securityList: ListFlag = {
   flag: '--security-opt',
   value: '<option>',
-  help: 'security option: no-new-privileges, seccomp=unconfined, apparmor=PROFILE|unconfined or systempaths=unconfined',
+  help: {
+    create: 'set a security option',
+    add: 'add or update a security option',
+    details:
+      ': no-new-privileges, seccomp=unconfined, apparmor=PROFILE|unconfined or systempaths=unconfined',
+    remove: 'remove a security option by its name',
+  },
   key: '<name>',
   add: (spec, texts, flag) => {
     const changes = texts.map((text) => parseSecurityOption(flag, text));

@@ -14,23 +14,19 @@ function addSetting(command: Command, { flag, value, help, conflicts = [] }: Set
   // --no-healthcheck is a name, not the opposite of --healthcheck.
   option.negate = false;
   command.addOption(option.conflicts([...conflicts]));
-  // What --read-only=false becomes.
+  // The hidden flag that --read-only=false is rewritten to.
   if (value === undefined)
     command.addOption(new Option(`--no-${longName(flag).slice(2)}`).hideHelp());
 }
 
 function addCreateList(command: Command, { flag, value, help }: ListFlag): void {
-  command.option(`${flag} ${value}`, `${help} (repeatable)`, collect);
+  command.option(`${flag} ${value}`, `${help.create}${help.details ?? ''} (repeatable)`, collect);
 }
 
 function addUpdateList(command: Command, { flag, value, key, help }: ListFlag): void {
   const long = longName(flag);
-  command.option(`${long}-add ${value}`, `add or update: ${help} (repeatable)`, collect);
-  command.option(
-    `${long}-rm ${key}`,
-    `remove the entry with this ${key.slice(1, -1)} (repeatable)`,
-    collect,
-  );
+  command.option(`${long}-add ${value}`, `${help.add}${help.details ?? ''} (repeatable)`, collect);
+  command.option(`${long}-rm ${key}`, `${help.remove} (repeatable)`, collect);
 }
 
 /** Adds every flag of the tables. The flags that the command already has are listed under General. */

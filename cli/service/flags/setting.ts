@@ -1,7 +1,7 @@
 /** A flag of `service create` and `service update` that sets a single value. */
 import type { ServiceSpec } from '#proto';
 
-/** The limit of the API. */
+/** The API limit. */
 export const replicasMax = 100_000;
 export const countMax = 4_294_967_295;
 

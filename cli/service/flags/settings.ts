@@ -25,7 +25,7 @@ const endpointSettings: readonly Setting[] = [
   {
     flag: '--session-affinity',
     value: '<duration>',
-    help: 'time for which a client keeps connecting to the same task; 0 = off (default 0)',
+    help: 'how long to keep routing a client to the same task; 0 = off (default 0)',
     set: setSessionAffinity,
   },
 ];
@@ -44,7 +44,7 @@ export const settingGroups: readonly FlagGroup<Setting>[] = [
 
 export const settings: readonly Setting[] = settingGroups.flatMap(({ flags }) => flags);
 
-/** "--limit-cpu" of "-w, --limit-cpu". */
+/** "--limit-cpu" from "-w, --limit-cpu". */
 export const longName = (flag: string): string => flag.replace(/^.*--/, '--');
 
 /** The name of its value in commander's options: "limitCpu". */

@@ -1,12 +1,12 @@
 import type { ServiceSpec } from '#proto';
-import type { ListFlag } from './list-flag.ts';
+import type { ListFlag, ListHelp } from './list-flag.ts';
 import { merged } from './merged.ts';
 
 /** A list of strings that are their own keys. */
 export function textList(
   flag: string,
   value: string,
-  help: string,
+  help: ListHelp,
   read: (spec: ServiceSpec) => readonly string[],
   write: (spec: ServiceSpec, list: readonly string[]) => ServiceSpec,
   check: (flag: string, text: string) => string = (_, text) => text,

@@ -15,7 +15,7 @@ const cpus = 'use --limit-cpu and --reserve-cpu';
 const cpuSet =
   'containers cannot be pinned to CPUs: use --limit-cpu, or --constraint to choose nodes';
 
-/** What to use instead, by flag in the syntax of commander. */
+/** What to use instead, keyed by flag in commander syntax. */
 const advice: Readonly<Record<string, string>> = {
   '--cap-add <capability>': 'use --cap-add-add',
   '--cap-drop <capability>': 'use --cap-drop-add',
@@ -34,7 +34,8 @@ const advice: Readonly<Record<string, string>> = {
   '--annotation <annotation>': 'use --container-label',
   '-a, --attach <stream>': attached,
   '--blkio-weight <n>': blockDevices,
-  '--cgroup-parent <path>': 'use the option of tesserad, which applies to all containers of a node',
+  '--cgroup-parent <path>':
+    'use the tesserad option of the same name, which applies to all containers on a node',
   '--cgroupns <mode>': namespaces,
   '--cidfile <file>': "use 'tsctl service ps'",
   '--cpu-period <n>': cpus,
@@ -70,8 +71,7 @@ const advice: Readonly<Record<string, string>> = {
   '--pull <when>': 'nodes pull missing images: omit it',
   '--restart <policy>': 'use --restart-condition',
   '--rm': 'stopped containers are removed automatically: omit it',
-  '--runtime <name>':
-    'use the option --oci-runtime of tesserad, which applies to all containers of a node',
+  '--runtime <name>': 'use tesserad --oci-runtime, which applies to all containers on a node',
   '--shm-size <bytes>': 'use --mount type=tmpfs,target=/dev/shm,tmpfs-size=SIZE',
   '--stop-timeout <seconds>': 'use --stop-grace-period',
   '--storage-opt <option>': 'the size of a container cannot be limited: omit it',

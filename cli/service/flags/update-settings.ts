@@ -1,4 +1,4 @@
-/** Flags about restarts, updates and rollbacks. */
+/** Flags for restarts, updates and rollbacks. */
 import { FailureAction, RestartCondition, UpdateOrder } from '#proto';
 import { UsageError } from '../../cli.ts';
 import { parseDuration } from '../../flags/parse/duration.ts';
@@ -25,7 +25,7 @@ export const restartSettings: readonly Setting[] = [
   {
     flag: '--restart-delay',
     value: '<duration>',
-    help: 'initial delay; doubles with each consecutive failure (default 1s)',
+    help: 'initial delay before a restart; doubles with each consecutive failure (default 1s)',
     set: (spec, value, flag) =>
       editRestart(spec, (part) => ({ ...part, delayMs: parseDuration(flag, value) })),
   },
@@ -39,7 +39,7 @@ export const restartSettings: readonly Setting[] = [
   {
     flag: '--restart-max-attempts',
     value: '<n>',
-    help: 'maximum number of restarts; 0 = unlimited (default 0)',
+    help: 'maximum number of restarts before giving up; 0 = unlimited (default 0)',
     set: (spec, value, flag) =>
       editRestart(spec, (part) => ({
         ...part,
@@ -69,7 +69,7 @@ const rollbackActions = { pause: FailureAction.PAUSE, continue: FailureAction.CO
 function parseRatio(flag: string, text: string): number {
   const ratio = /^(?:\d+(?:\.\d+)?|\.\d+)$/.test(text) ? Number(text) : Number.NaN;
   if (ratio >= 0 && ratio <= 1) return ratio;
-  throw new UsageError(`${flag} '${text}': use a number of 0 to 1`);
+  throw new UsageError(`${flag} '${text}': use a number from 0 to 1`);
 }
 
 const canarySetting: Setting = {
@@ -88,7 +88,7 @@ export const updateSettings = (which: 'update' | 'rollback'): readonly Setting[]
   {
     flag: `--${which}-parallelism`,
     value: '<n>',
-    help: 'number of tasks replaced at a time; 0 = all (default 1)',
+    help: 'maximum number of tasks replaced simultaneously; 0 = all at once (default 1)',
     set: (spec, value, flag) =>
       editUpdate(spec, which, (part) => ({
         ...part,
@@ -105,14 +105,14 @@ export const updateSettings = (which: 'update' | 'rollback'): readonly Setting[]
   {
     flag: `--${which}-monitor`,
     value: '<duration>',
-    help: 'time to monitor a new task for failure (default 5s)',
+    help: 'time to monitor each new task for failure (default 5s)',
     set: (spec, value, flag) =>
       editUpdate(spec, which, (part) => ({ ...part, monitorMs: parseDuration(flag, value) })),
   },
   {
     flag: `--${which}-start-timeout`,
     value: '<duration>',
-    help: 'maximum time from start to RUNNING, plus --health-start-period (default 10m)',
+    help: 'maximum time for a started task to reach RUNNING, in addition to --health-start-period (default 10m)',
     set: (spec, value, flag) =>
       editUpdate(spec, which, (part) => ({ ...part, startTimeoutMs: parseDuration(flag, value) })),
   },
@@ -133,7 +133,7 @@ export const updateSettings = (which: 'update' | 'rollback'): readonly Setting[]
   {
     flag: `--${which}-failure-action`,
     value: '<action>',
-    help: `action on failure: ${which === 'update' ? 'pause, continue or rollback' : 'pause or continue'} (default pause)`,
+    help: `action on ${which} failure: ${which === 'update' ? 'pause, continue or rollback' : 'pause or continue'} (default pause)`,
     set: (spec, value, flag) =>
       editUpdate(spec, which, (part) => ({
         ...part,

@@ -9,7 +9,7 @@ interface Arrival {
   readonly chunk: LogChunk | undefined;
 }
 
-/** Joins logs that end by their time, and logs that are followed as they arrive. */
+/** Merges log streams by timestamp, or in order of arrival when they are followed. */
 export async function* mergedChunks(
   streams: readonly AsyncIterable<LogChunk>[],
   isFollowed: boolean,

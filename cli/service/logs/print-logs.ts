@@ -27,18 +27,17 @@ export interface LogFlags {
 export function addLogFlags(command: Command): void {
   command
     .option('-f, --follow', 'follow log output')
+    .option('-n, --tail <n>', "number of lines to show from the end of each task's logs", 'all')
     .option(
-      '-n, --tail <n>',
-      'number of lines to show from the end of the logs of each task',
-      'all',
+      '--since <time>',
+      'show logs since a timestamp (e.g. 2026-01-31T10:00:00) or relative time (e.g. 10m)',
     )
-    .option('--since <time>', 'show logs since a time (2026-01-31T10:00:00) or duration (10m)')
     .option('-t, --timestamps', 'show timestamps')
-    .option('--raw', 'print the original bytes, without task names')
+    .option('--raw', 'print logs unformatted, without task names')
     .option('--no-resolve', 'do not map IDs to names')
     .option('--no-trunc', 'do not truncate output')
     .option('--no-task-ids', 'do not include task IDs in the output');
-  refuseFlags(command, { '--details': 'log lines have no further attributes: omit it' });
+  refuseFlags(command, { '--details': 'log lines have no extra attributes: omit it' });
 }
 
 /** `refs`: services and tasks. */
@@ -80,7 +79,7 @@ export async function printLogs(
       const { out, err } = printer.print(chunk);
       if (out.length > 0) cli.terminal.out(out);
       if (err.length > 0) cli.terminal.err(err);
-      // With --follow, the request to the node is repeated.
+      // With --follow, the request to the node is retried.
       hasFailed ||= chunk.error !== '' && !request.follow;
     }
   } catch (error) {

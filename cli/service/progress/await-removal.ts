@@ -32,7 +32,7 @@ export async function awaitRemoval(
     }
     signal.throwIfAborted();
     if (tries >= reconnectMax)
-      throw new ClusterError('UNAVAILABLE', "the managers do not respond: see 'tsctl node ls'");
+      throw new ClusterError('UNAVAILABLE', "the managers are not responding: see 'tsctl node ls'");
     await sleep(cli.clock, reconnectDelayMs, signal);
   }
 }

@@ -5,7 +5,7 @@ import { CanaryState, NodeState, TaskState, TaskStateNames, UpdateState } from '
 import { WatchEventKind } from '#proto';
 import type { Node, Service, Task, UpdateStatus, WatchResponse } from '#proto';
 import { jobView } from './job-view.ts';
-import { failureOf, isGivenUp, isWellEnded, reasonOf } from './outcome.ts';
+import { failureOf, isGivenUp, hasSucceeded, reasonOf } from './outcome.ts';
 import type { ConvergenceView, PlaceView } from './outcome.ts';
 
 /** Whether it still counts for its slot. */
@@ -19,7 +19,7 @@ export interface ConvergenceOptions {
   readonly changed?: Service | undefined;
   /** The change was a request to run a job. */
   readonly isTriggered?: boolean;
-  /** Of a job, show the newest run, whichever that is. */
+  /** For a job, follow whichever run is newest. */
   readonly isNewestRun?: boolean;
 }
 
@@ -116,35 +116,35 @@ export class Convergence {
     const places = this.#places(service, isCurrent);
     const done = places.filter((place) => place.isDone).length;
     const isUpdating = state === UpdateState.UPDATING || state === UpdateState.ROLLBACK_STARTED;
-    // The update continues on a lost node when it is back; the command does not wait for that.
-    const isMoving = isUpdating && !(done === places.length && this.#isAnyAway(service));
+    // The update continues on a lost node when it returns; the command does not wait for that.
+    const isMoving = isUpdating && !(done === places.length && this.#hasTaskOnDownNode(service));
     const updateMessage = isAbout && !isEarlier ? update.message : '';
     return {
       exists: true,
       done,
       desired: places.length,
       places,
-      isSettled: done === places.length && !isMoving && this.#isAlone(service, isCurrent),
+      isSettled: done === places.length && !isMoving && this.#hasNoSurplusTasks(service, isCurrent),
       failure: failureOf(state, updateMessage, places, this.#isRollback),
       updateMessage,
       isWaiting,
     };
   }
 
-  /** Whether it belongs to a global service, and its node is lost. */
-  #isAway(service: Service, { nodeId }: Task): boolean {
+  /** Whether the task belongs to a global service and its node is down. */
+  #isOnDownNode(service: Service, { nodeId }: Task): boolean {
     if (replicasOf(service) !== undefined) return false;
     return this.#nodes.get(nodeId)?.status?.state === NodeState.DOWN;
   }
 
-  #isAnyAway(service: Service): boolean {
-    return this.#tasks.values().some((task) => isMember(task) && this.#isAway(service, task));
+  #hasTaskOnDownNode(service: Service): boolean {
+    return this.#tasks.values().some((task) => isMember(task) && this.#isOnDownNode(service, task));
   }
 
   /** Whether no tasks of another spec or of surplus slots are left. */
-  #isAlone(service: Service, isCurrent: (task: Task) => boolean): boolean {
+  #hasNoSurplusTasks(service: Service, isCurrent: (task: Task) => boolean): boolean {
     for (const task of this.#tasks.values()) {
-      if (isOver(task) || this.#isAway(service, task)) continue;
+      if (isOver(task) || this.#isOnDownNode(service, task)) continue;
       if (task.desiredState >= TaskState.SHUTDOWN) continue;
       if (!isCurrent(task)) return false;
     }
@@ -157,7 +157,7 @@ export class Convergence {
     const view = (label: string, tasks: readonly Task[]): PlaceView =>
       placeView(service, label, tasks.filter(isCurrent));
     for (const task of this.#tasks.values()) {
-      if (!isMember(task) || this.#isAway(service, task)) continue;
+      if (!isMember(task) || this.#isOnDownNode(service, task)) continue;
       const key = task.slot > 0 ? String(task.slot) : task.nodeId;
       const list = byPlace.get(key);
       if (list === undefined) byPlace.set(key, [task]);
@@ -225,7 +225,7 @@ function placeView(service: Service, label: string, tasks: readonly Task[]): Pla
   const restart = service.spec?.task?.restart;
   const isDone =
     (state === TaskState.RUNNING && newest.desiredState <= TaskState.RUNNING) ||
-    isWellEnded(newest, restart);
+    hasSucceeded(newest, restart);
   const isLost = !isDone && isGivenUp(newest, current, restart);
   const before = current[current.indexOf(newest) + 1];
   const error = reasonOf(newest) || (before === undefined ? '' : reasonOf(before));

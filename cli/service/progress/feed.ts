@@ -12,7 +12,7 @@ export interface Feed {
   error: unknown;
 }
 
-/** Keeps `model` up to date until `signal` is aborted, or until an error that does not pass, which is left in `feed`. */
+/** Keeps `model` up to date until `signal` is aborted, or until a permanent error, which is stored in `feed`. */
 export async function feedModel(
   cli: Cli,
   connection: Connection,

@@ -25,9 +25,9 @@ export interface ConvergenceView {
   readonly failure: string | undefined;
   /** The update status message, if it is about this spec. */
   readonly updateMessage: string;
-  /** The update has replaced its canary tasks and waits for its promotion. */
+  /** The update has replaced its canary tasks and is waiting to be promoted. */
   readonly isWaiting?: boolean;
-  /** Names of services that have to be there first. */
+  /** Names of the dependencies that the service is waiting for. */
   readonly waitingFor?: readonly string[];
   /** Only for jobs: what to print when it is settled, which is final. */
   readonly endText?: string;
@@ -36,7 +36,7 @@ export interface ConvergenceView {
 const stateOf = (task: Task): TaskState => task.status?.state ?? TaskState.NEW;
 
 /** Whether the task completed successfully and is not meant to run forever. */
-export function isWellEnded(task: Task, restart: RestartPolicy | undefined): boolean {
+export function hasSucceeded(task: Task, restart: RestartPolicy | undefined): boolean {
   const condition = restart?.condition ?? RestartCondition.ANY;
   return stateOf(task) === TaskState.COMPLETE && condition !== RestartCondition.ANY;
 }
@@ -44,11 +44,11 @@ export function isWellEnded(task: Task, restart: RestartPolicy | undefined): boo
 /** Why the task does not run; '' if there is no reason yet. Call this only for tasks that should run forever. */
 export function reasonOf(task: Task): string {
   const isComplete = stateOf(task) === TaskState.COMPLETE;
-  const ended = isComplete ? 'the command has ended: a service needs one that keeps running' : '';
+  const ended = isComplete ? 'the command exited: a service needs a long-running command' : '';
   return task.status?.error || ended;
 }
 
-const endedByItself: ReadonlySet<TaskState> = new Set([
+const exitedStates: ReadonlySet<TaskState> = new Set([
   TaskState.COMPLETE,
   TaskState.FAILED,
   TaskState.REJECTED,
@@ -63,11 +63,11 @@ export function isGivenUp(
   tasks: readonly Task[],
   restart: RestartPolicy | undefined,
 ): boolean {
-  if (!endedByItself.has(stateOf(newest))) return false;
+  if (!exitedStates.has(stateOf(newest))) return false;
   if (restart?.condition === RestartCondition.NONE) return true;
   const attemptsMax = restart?.attemptsMax ?? 0;
   if (attemptsMax === 0) return false;
-  const ended = tasks.filter((task) => endedByItself.has(stateOf(task))).length;
+  const ended = tasks.filter((task) => exitedStates.has(stateOf(task))).length;
   return newest.restartCount >= attemptsMax || ended > attemptsMax;
 }
 
@@ -86,7 +86,7 @@ export function failureOf(
   if (lost.length === 0 || isOpen) return undefined;
   const [first] = lost;
   return (
-    `${lost.length} of ${places.length} tasks failed and are not restarted: ` +
+    `${lost.length} of ${places.length} tasks failed and will not be restarted: ` +
     `${first?.label}: ${first?.error || first?.state}`
   );
 }

@@ -1,4 +1,4 @@
-/** Renders a `ConvergenceView` in the format of docker. */
+/** Renders a `ConvergenceView` in docker's format. */
 import { truncated } from '../../output/table.ts';
 import type { ConvergenceView } from './outcome.ts';
 import type { PlaceView } from './outcome.ts';

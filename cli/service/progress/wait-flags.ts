@@ -13,7 +13,7 @@ export interface WaitFlags {
 export function addWaitFlags(command: Command, detach: string): void {
   command
     .option('-d, --detach', detach)
-    .option('--timeout <duration>', 'maximum time to wait, as in 5m (default: no limit)');
+    .option('--timeout <duration>', 'maximum time to wait, e.g. 5m (default: no limit)');
 }
 
 /** Milliseconds; Infinity = no timeout. */
@@ -46,10 +46,10 @@ export async function withTimeout(
   }
 }
 
-/** A user at a terminal learns what a removal waits for if it takes longer. */
+/** If a removal takes longer than this, a terminal shows what it is waiting for. */
 const silentMs: Ms = 2_000;
 
-/** As `withTimeout`, for removals, which Ctrl-C does not stop. `command` shows how far they are. */
+/** Like `withTimeout`, for removals, which continue after Ctrl-C. `command` is suggested for checking progress. */
 export async function untilRemoved(
   cli: Cli,
   command: string,
@@ -58,7 +58,7 @@ export async function untilRemoved(
   progress: () => string,
 ): Promise<void> {
   const tell = (): void =>
-    cli.terminal.err(`Waiting: ${progress()}. Ctrl-C continues in the background.\n`);
+    cli.terminal.err(`Waiting: ${progress()}. Press Ctrl-C to continue in the background.\n`);
   const timer = cli.terminal.isTty ? cli.clock.after(silentMs, tell) : undefined;
   try {
     await withTimeout(cli, timeoutMs, wait, progress);

@@ -25,7 +25,7 @@ const modes = {
 } as const;
 
 /**
- * The spec for the flags of `service create`, with API defaults for all others. Usage errors name flag and value.
+ * The spec for the flags of `service create`, with API defaults for all others. Usage errors name the flag and value.
  */
 export function specFromFlags(
   image: string,

@@ -1,4 +1,4 @@
-/** Fields of service files that have the long names of flags. */
+/** Service file fields, which are named after the long flags. */
 import { parseBoolean } from '../../flags/parse/key-value.ts';
 import type { LocatedText, YamlValue } from '../../flags/parse/yaml-value.ts';
 import { listGroups, lists } from '../flags/lists.ts';
@@ -11,7 +11,7 @@ export type Locations = ReadonlyMap<string, readonly LocatedText[]>;
 /** A container as a file describes it. */
 export interface DescribedImage {
   readonly image: string | undefined;
-  /** Replaces the default command of the image. */
+  /** Replaces the image's default command. */
   readonly args: readonly string[];
   /** In the form of parsed command-line options. */
   readonly flags: Flags;
@@ -51,7 +51,7 @@ export const composeNames = {
 const taskFields = ['hostname'];
 const containerHeadings = ['Container', 'Storage', 'Health'];
 
-/** Fields that each container of a task has for itself. */
+/** Per-container fields. */
 export const containerFields = [
   ...['name', 'image', 'args'],
   ...[...settingGroups, ...listGroups]

@@ -18,7 +18,7 @@ function withLocation(locations: Locations, message: string): string | undefined
   return found && `${found.location}: ${message.slice(2)}`;
 }
 
-/** Adds the location to an error about a value of the file. Other errors are returned unchanged. */
+/** Adds the location to an error about a value from the file. Other errors are returned unchanged. */
 export function locateError(locations: Locations, error: unknown): unknown {
   const isOfSpec = hasCode(error, 'INVALID_SPEC') || hasCode(error, 'INVALID_ARGUMENT');
   if (!(error instanceof UsageError) && !isOfSpec) return error;
