@@ -31,13 +31,13 @@ export interface TemplateLimits {
   readonly lengthMax: number;
 }
 
-/** A named template, and the text that it is in. */
+/** A named template, and the source that defines it. */
 export interface Definition {
   readonly source: Source;
   readonly nodes: readonly TemplateNode[];
 }
 
-/** What a rendering has used of its limits, including the templates that its functions render. */
+/** How much of its limits a render has used, including templates rendered by its functions. */
 export interface Usage {
   steps: number;
   calls: number;
@@ -58,7 +58,7 @@ export interface Program {
 const callsMax = 100;
 
 /** Number of characters that count as one step. */
-const charactersOfStep = 64;
+const charactersPerStep = 64;
 
 /** Maximum number of names listed in an error. */
 const fieldsShownMax = 50;
@@ -69,8 +69,8 @@ interface Variable {
 }
 
 /**
- * What a pipeline has instead of null, also as a variable or the data of a template. Its fields are absent, too: `(.A).B.C` is no error
- * without A, but `.A.B` is.
+ * What a pipeline, a variable or a template's data holds instead of null. Its fields are absent too: without A,
+ * `(.A).B.C` is not an error, but `.A.B` is.
  */
 const absent = undefined;
 
@@ -112,7 +112,7 @@ export class Executor {
 
   #spend(text = ''): void {
     const { limits, usage } = this.#program;
-    usage.steps += 1 + Math.floor(text.length / charactersOfStep);
+    usage.steps += 1 + Math.floor(text.length / charactersPerStep);
     const what =
       usage.steps > limits.stepsMax
         ? `${limits.stepsMax} steps`
@@ -296,7 +296,7 @@ export class Executor {
     if (!isMap(value))
       throw this.#error(at, `can't evaluate field ${name} in type ${typeName(value)}`);
     const found = lookUp(value, name);
-    // Such as a time.
+    // Objects such as times only have their known methods and fields.
     const methods = value instanceof TemplateObject && value.text !== undefined && value.methods;
     const isOpen = methods === false && (value instanceof Map || !this.#program.isStrict);
     if (found !== undefined || isOpen) return found?.value;

@@ -1,4 +1,4 @@
-/** The predefined functions of Go templates, and those of Docker. */
+/** Go's predefined template functions, and Docker's. */
 import { sprintf } from './printf.ts';
 import {
   areEqual,
@@ -39,7 +39,7 @@ function position(value: unknown, end: number): number {
   return value;
 }
 
-/** `index`, with what a map has for a missing key. */
+/** `index`, parameterised by the value to return for a missing map key. */
 export const indexWith =
   (missingIn: (map: object) => unknown): TemplateFunction =>
   (item, ...keys) => {

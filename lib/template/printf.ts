@@ -16,7 +16,7 @@ const directive =
   /%([-+# 0]*)(?:\[(\d+)\])?(\*|\d+)?(?:\.(?:\[(\d+)\])?(\*|\d+)?)?(?:\[(\d+)\])?([\s\S]?)/gu;
 const hasPrecision = /\.(?:\[\d+\])?(?:\*|\d*)(?:\[\d+\])?[\s\S]?$/u;
 
-/** Maximum width, to limit the memory. */
+/** Maximum width, to limit memory use. */
 const widthMax = 10_000;
 
 interface Flags {
@@ -91,7 +91,7 @@ function pad(text: string, flags: Flags, value: unknown): string {
   return sign + '0'.repeat(missing) + text.slice(sign.length);
 }
 
-/** Of one formatted value, since a template can build lists that contain the same list many times. */
+/** Limit per formatted value, since a template can build lists that contain the same list many times. */
 const valuesMax = 1_000_000;
 const depthMax = 50;
 
@@ -223,7 +223,7 @@ function ofCodePoint(verb: string, code: number): string {
 const signed = (text: string, flags: Flags): string =>
   /^[+-]/.test(text) ? text : `${flags.plus ? '+' : flags.space ? ' ' : ''}${text}`;
 
-/** What is exactly between two results becomes the even one, unlike in JavaScript: 0.25 is 0.2. */
+/** Rounds half to even, unlike JavaScript: 0.25 becomes 0.2. */
 function rounded(value: number, precision: number): string {
   const text = value.toFixed(precision);
   const exact = value.toFixed(Math.min(100, precision + 30));

@@ -57,7 +57,7 @@ export class TemplateSet {
     return this.include(name, data);
   }
 
-  /** For functions that are called during a rendering, and share its limits. */
+  /** For functions called during a render, which share its limits. */
   include(name: string, data: unknown): string {
     const definition = this.#definitions.get(name);
     if (definition === undefined)
@@ -76,7 +76,7 @@ export class TemplateSet {
     return executor.run(name, definition, data);
   }
 
-  /** As `include`, for the text of a template, whose definitions exist only within it. */
+  /** Like `include`, but for template text, whose definitions are local to it. */
   evaluate(text: string, data: unknown): string {
     const definitions = this.#definitions;
     this.#definitions = new Map(definitions);

@@ -4,7 +4,7 @@
 export type TemplateFunction = (...args: readonly unknown[]) => unknown;
 export type TemplateFunctions = Readonly<Record<string, TemplateFunction>>;
 
-/** A map with methods, e.g. `.Files.Get "x"`. With a `text` it is printed as such, like a time. */
+/** A map with methods, e.g. `.Files.Get "x"`. If it has a `text`, it prints as that, as a time does. */
 export class TemplateObject extends Map<string, unknown> {
   readonly methods: TemplateFunctions;
   readonly text: string | undefined;
@@ -104,7 +104,7 @@ export const exponentText = (power: number): string =>
 export const format = (value: unknown): string => formatAt(value, 0, { left: valuesMax });
 
 const depthMax = 50;
-/** Of a formatted value. A template can build lists that contain the same list many times. */
+/** Limit per formatted value. A template can build lists that contain the same list many times. */
 const valuesMax = 1_000_000;
 
 function formatAt(value: unknown, depth: number, budget: { left: number }): string {

@@ -186,7 +186,7 @@ for (const [what, text] of Object.entries(endless))
     t.is(error?.code, 'LIMIT_EXCEEDED');
   });
 
-test('recursive templates and deeply nested blocks are refused', (t) => {
+test('recursive templates and deeply nested blocks are rejected', (t) => {
   t.throws(() => render('{{define "r"}}{{template "r"}}{{end}}{{template "r"}}'), {
     message: /template calls nested deeper than 100/,
   });

@@ -1,10 +1,10 @@
-/** Reads the arguments of template functions, with Go's errors for those of other types. */
+/** Reads the arguments of template functions, with Go's errors for wrong types. */
 import { ClusterError } from '../../errors.ts';
 import { format, isList, isMap, isNil, typeName } from '../values.ts';
 
 export type Dict = Record<string, unknown>;
 
-/** Maximum length of texts and lists that functions make. */
+/** Maximum length of the strings and lists that functions produce. */
 export const lengthMax = 10_000_000;
 
 export function checkLength(length: number): void {
@@ -22,7 +22,7 @@ export function text(value: unknown): string {
   return value;
 }
 
-/** Any value as a text. Bytes, such as the content of files, are decoded. */
+/** Any value as a string. Bytes, such as the content of files, are decoded. */
 export const printed = (value: unknown): string =>
   value instanceof Uint8Array ? new TextDecoder().decode(value) : format(value);
 
@@ -36,7 +36,7 @@ export function dict(value: unknown): Dict {
   return value as Dict;
 }
 
-/** A number without its fraction; 0 for texts that are none, as in sprig. */
+/** Truncates to an integer; 0 for non-numeric strings, as in sprig. */
 export function integer(value: unknown): number {
   const number = decimal(value);
   return Math.trunc(number) + 0;
@@ -51,13 +51,13 @@ export function decimal(value: unknown): number {
 const plainNumber = (value: unknown): number =>
   typeof value === 'object' && value !== null ? 0 : Number(value ?? 0);
 
-/** An argument that Go converts from no other type. */
+/** An int argument, to which Go converts no other type. */
 export function count(value: unknown): number {
   if (typeof value !== 'number' || !Number.isInteger(value)) throw wrongType(value, 'int');
   return value;
 }
 
-/** Sets a key, also one such as `__proto__`, which an assignment would not. */
+/** Sets a key, even one such as `__proto__`, which plain assignment would not set. */
 export function put(target: object, key: string, value: unknown): void {
   Object.defineProperty(target, key, {
     value,

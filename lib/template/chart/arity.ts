@@ -1,4 +1,4 @@
-/** Refuses calls with missing or additional arguments, as Go does, instead of ignoring them. */
+/** Rejects calls with missing or extra arguments, as Go does, instead of ignoring them. */
 import type { TemplateFunction, TemplateFunctions } from '../values.ts';
 
 const variadic = new Set([

@@ -1,4 +1,4 @@
-/** Functions of sprig for times. Reads the clock and the time zone of this machine. */
+/** Sprig's date functions. Reads this machine's clock and time zone. */
 import { isNil, TemplateObject } from '../values.ts';
 import type { TemplateFunctions } from '../values.ts';
 import { decimal, integer, text } from './arguments.ts';
@@ -8,7 +8,7 @@ import type { LocalTime, WrittenTime } from './go-layout.ts';
 
 const localZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** The time in a zone; one that does not exist is UTC, as in sprig. */
+/** The time in a zone; an unknown zone means UTC, as in sprig. */
 function localTime(atMs: number, zone: string): LocalTime {
   let parts: Readonly<Record<string, string>>;
   try {
@@ -68,7 +68,7 @@ function timeOf(value: unknown): number {
 const format = (layout: unknown, value: unknown, zone: unknown = localZone()): string =>
   formatTime(text(layout), localTime(timeOf(value), text(zone)));
 
-/** Layouts are short; this limits what their expressions cost. */
+/** Layouts are short; this bounds the cost of the regular expressions built from them. */
 const layoutMax = 100;
 
 function exists({ year, month, day, hour, minute, second }: WrittenTime): boolean {

@@ -1,4 +1,4 @@
-/** Functions of sprig for dictionaries. `set`, `unset` and `merge` change their first one. */
+/** Sprig's dictionary functions. `set`, `unset` and `merge` modify their first argument. */
 import { isList, isMap, isNil, isTrue } from '../values.ts';
 import type { TemplateFunctions } from '../values.ts';
 import { dict, has, list, printed, put, text } from './arguments.ts';
@@ -11,7 +11,7 @@ function make(...args: readonly unknown[]): Dict {
   return result;
 }
 
-/** Of one copy or merge. A template can build values that contain the same value many times. */
+/** Limit per copy or merge. A template can build values that contain the same value many times. */
 const valuesMax = 1_000_000;
 const depthMax = 200;
 
@@ -61,7 +61,7 @@ const mergeAll =
     return dict(target);
   };
 
-/** Keys, a default, and the dictionary at the end. */
+/** Arguments: the keys, a default, and the dictionary last. */
 function dig(...args: readonly unknown[]): unknown {
   if (args.length < 3) throw new TypeError('dig needs a key, a default and a dict');
   let value: unknown = args.at(-1);

@@ -1,4 +1,4 @@
-/** Functions of sprig for digests and random values. */
+/** Sprig's digest and random value functions. */
 import { createHash, randomBytes, randomInt, randomUUID } from 'node:crypto';
 import type { TemplateFunction, TemplateFunctions } from '../values.ts';
 import { checkLength, count, text } from './arguments.ts';

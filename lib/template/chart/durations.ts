@@ -1,4 +1,4 @@
-/** Functions of Helm for durations: a text such as "1m30s", or a number of seconds. */
+/** Helm's duration functions. A duration is a string such as "1m30s", or a number of seconds. */
 import { TemplateObject } from '../values.ts';
 import type { TemplateFunction, TemplateFunctions } from '../values.ts';
 
@@ -7,7 +7,7 @@ const units: Readonly<Record<string, number>> = {
   ...{ s: 1_000, m: 60_000, h: 3_600_000 },
 };
 
-/** Milliseconds of "-1h30m"; undefined if it is invalid. */
+/** Parses "-1h30m" to milliseconds; undefined if it is invalid. */
 export function durationMs(written: string): number | undefined {
   const [, sign = '', parts = ''] =
     /^([+-]?)((?:\d{1,15}(?:\.\d{1,9})?(?:ns|us|µs|ms|s|m|h)){1,10})$/.exec(written) ?? [];

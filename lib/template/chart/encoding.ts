@@ -1,4 +1,4 @@
-/** Functions of Helm and sprig for JSON, YAML and base64. */
+/** Helm's and sprig's JSON, YAML and base64 functions. */
 import { messageOf } from '../../errors.ts';
 import { isList, isMap, TemplateObject } from '../values.ts';
 import type { TemplateFunctions } from '../values.ts';
@@ -7,7 +7,7 @@ import type { Dict } from './arguments.ts';
 import { deepCopy } from './dicts.ts';
 import { parseYaml, writeYaml } from './yaml.ts';
 
-/** Maps are sorted by key, as in Go. Bytes become texts. */
+/** Maps are sorted by key, as in Go. Bytes become strings. */
 function sorted(value: unknown): unknown {
   if (value instanceof Uint8Array) return new TextDecoder().decode(value);
   if (value instanceof TemplateObject && value.text !== undefined) return value.text;
@@ -20,10 +20,10 @@ function sorted(value: unknown): unknown {
   return result;
 }
 
-/** The copy ends with an error if the value is too large. */
+/** Copying throws if the value is too large. */
 const plain = (value: unknown): unknown => sorted(deepCopy(value));
 
-/** Of JavaScript, but unknown to its compiler. */
+/** Part of JavaScript, but missing from TypeScript's type definitions. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
 const toJson = (value: unknown, indent?: number): string =>
@@ -50,14 +50,14 @@ function readYaml(value: unknown): unknown {
 
 const readJson = (value: unknown): unknown => JSON.parse(text(value)) as unknown;
 
-/** As in Helm, an error is a value, under `Error`. */
+/** As in Helm, an error is returned as a value under the key `Error`. */
 const asDict =
   (read: (value: unknown) => unknown) =>
   (value: unknown): unknown => {
     const written = text(value);
     try {
       const result = read(written) ?? {};
-      return isMap(result) ? result : { Error: 'the text is not a map' };
+      return isMap(result) ? result : { Error: 'the input is not a map' };
     } catch (error) {
       return { Error: messageOf(error) };
     }
@@ -69,7 +69,7 @@ const asList =
     const written = text(value);
     try {
       const result = read(written) ?? [];
-      return isList(result) ? result : ['the text is not a list'];
+      return isList(result) ? result : ['the input is not a list'];
     } catch (error) {
       return [messageOf(error)];
     }

@@ -1,4 +1,4 @@
-/** Expressions of users that are matched in linear time. */
+/** User-supplied regular expressions and globs, matched in linear time. */
 import { RE2JS } from 're2js';
 
 export interface Expression {
@@ -6,11 +6,11 @@ export interface Expression {
   toString(): string;
 }
 
-/** Also an engine for schemas. Throws if the syntax is not Go's. */
+/** Also serves as the regex engine for schemas. Throws unless the pattern is valid Go syntax. */
 export const linearExpression = Object.assign(
   (pattern: string): Expression => {
     const expression = RE2JS.compile(pattern);
-    // ajv finds equal expressions by their text.
+    // ajv deduplicates expressions by their string form.
     return { test: (text) => expression.matcher(text).find(), toString: () => `/${pattern}/` };
   },
   { code: '' },

@@ -1,4 +1,4 @@
-/** Formats and reads times with Go's layouts, which show how the time 2006-01-02 15:04:05 is written. */
+/** Formats and parses times with Go's layouts, which are based on the reference time 2006-01-02 15:04:05. */
 
 const months = [
   ...['January', 'February', 'March', 'April', 'May', 'June', 'July', 'August'],
@@ -6,13 +6,13 @@ const months = [
 ];
 const days = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 
-/** A time as it is in some zone. */
+/** Wall-clock time in some zone. */
 export interface LocalTime {
   readonly year: number;
-  /** From 1. */
+  /** 1-based. */
   readonly month: number;
   readonly day: number;
-  /** From Sunday = 0. */
+  /** Sunday = 0. */
   readonly weekday: number;
   readonly hour: number;
   readonly minute: number;
@@ -121,7 +121,7 @@ export type WrittenTime = Pick<
   readonly offset: number | undefined;
 };
 
-/** The parts of a written time, also of one that does not exist; undefined if it does not have the layout. */
+/** Parses a time into its parts without checking their ranges; undefined if it does not match the layout. */
 export function readTime(layout: string, written: string): WrittenTime | undefined {
   const names = new Set<string>();
   let [source, end] = ['', 0];

@@ -1,4 +1,4 @@
-/** Functions of sprig for lists, which they never change. */
+/** Sprig's list functions. They never modify their arguments. */
 import { isNil, isTrue } from '../values.ts';
 import type { TemplateFunction, TemplateFunctions } from '../values.ts';
 import { checkLength, count, integer, list } from './arguments.ts';
@@ -16,7 +16,7 @@ function concat(...lists: readonly unknown[]): readonly unknown[] {
   return lists.flatMap((one) => list(one));
 }
 
-/** Simple values by identity; others are compared with all before them. */
+/** Scalars are compared by identity; lists and maps deeply, with every earlier one. */
 function unique(value: unknown): readonly unknown[] {
   const simple = new Set<unknown>();
   const others: unknown[] = [];
@@ -47,7 +47,7 @@ function steps(start: number, stop: number, step: number): readonly number[] {
   return Array.from({ length }, (_, at) => start + at * step);
 }
 
-/** As the command of that name: all numbers in one text. */
+/** Like the `seq` command: all numbers in one string. */
 function sequence(...args: readonly unknown[]): string {
   const numbers = args.map(integer);
   const [start = 1, step, end = start] =
@@ -61,7 +61,7 @@ function sequence(...args: readonly unknown[]): string {
   return steps(start, end + Math.sign(by), by).join(' ');
 }
 
-/** `must` variants are the same: errors always end the rendering. */
+/** The `must` variants are identical: errors always abort rendering. */
 const both = (name: string, call: TemplateFunction): TemplateFunctions => ({
   [name]: call,
   [`must${name.charAt(0).toUpperCase()}${name.slice(1)}`]: call,

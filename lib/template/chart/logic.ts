@@ -1,11 +1,11 @@
-/** Functions of sprig for defaults, conditions and types. */
+/** Sprig's functions for defaults, conditions and types. */
 import { indexWith } from '../functions.ts';
 import { isList, isMap, isNil, isTrue, TemplateObject, typeName } from '../values.ts';
 import type { TemplateFunctions } from '../values.ts';
 import { printed, text } from './arguments.ts';
 import { areSame } from './same.ts';
 
-/** Numbers count as those of YAML, which Go has as `float64`. */
+/** Numbers are treated as if they came from YAML, which Go reads as `float64`. */
 const isNumber = (value: unknown): boolean =>
   typeof value === 'number' || typeof value === 'bigint';
 
@@ -23,7 +23,7 @@ function typeOf(value: unknown): string {
   return isMap(value) ? 'map[string]interface {}' : typeName(value);
 }
 
-/** What a whole number is in Go depends on where it comes from. */
+/** An integer's Go type depends on where it comes from. */
 const isNumberType = (name: string): boolean => /^(?:int(?:64)?|float64)$/.test(name);
 
 const matches =

@@ -1,4 +1,4 @@
-/** Functions of sprig for numbers. Those whose names end in `f` keep fractions. */
+/** Sprig's math functions. Names that end in `f` work on floats. */
 import type { TemplateFunction, TemplateFunctions } from '../values.ts';
 import { decimal, integer, text } from './arguments.ts';
 
@@ -10,7 +10,7 @@ const reduce =
   (first, ...others) =>
     others.map(read).reduce((sum, one) => tidy(combine(sum, one)), read(first));
 
-/** Whole numbers have 64 bits, as in Go; those that JavaScript does not have exactly are `bigint`. */
+/** Integers have 64 bits, as in Go; values beyond JavaScript's safe range are `bigint`. */
 const whole = (value: unknown): bigint =>
   typeof value === 'bigint' || (typeof value === 'string' && /^-?\d{1,20}$/.test(value))
     ? BigInt(value)
@@ -45,7 +45,7 @@ const ofDivision =
 
 const larger = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
-/** Rounds up from a fraction of `roundOn`. */
+/** Rounds up if the fraction is at least `roundOn`. */
 function round(value: unknown, places: unknown, roundOn: unknown = 0.5): number {
   const scale = 10 ** integer(places);
   const scaled = tidy(decimal(value) * scale);

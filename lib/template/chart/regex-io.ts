@@ -1,13 +1,13 @@
 /**
- * Functions of sprig for regular expressions, in Go's syntax. A search takes a time proportional to the text, whatever the
- * expression; reads the clock to limit the number of searches.
+ * Sprig's regular expression functions, with Go's syntax. Each search takes time linear in the input, whatever the
+ * expression. Reads the clock to limit the total time of repeated searches.
  */
 import { RE2JS } from 're2js';
 import { ClusterError, messageOf } from '../../errors.ts';
 import type { TemplateFunction, TemplateFunctions } from '../values.ts';
 import { checkLength, count, text } from './arguments.ts';
 
-/** Lengths of an expression and of a text to search in. */
+/** Maximum lengths of an expression and of the input. */
 const patternMax = 10_000;
 const textMax = 1_000_000;
 /** For all matches of one call. */
@@ -33,7 +33,8 @@ function compile(pattern: string): RE2JS {
 /** All matches, at most `limit` if it is not negative. */
 function* matchesOf(pattern: string, value: string, limit = -1): Generator<Match> {
   const expression = compile(pattern);
-  if (value.length > textMax) throw new RangeError(`the text is longer than ${textMax} characters`);
+  if (value.length > textMax)
+    throw new RangeError(`the input is longer than ${textMax} characters`);
   const matcher = expression.matcher(value);
   const names = expression.namedGroups();
   const group = (name: string): string => {
@@ -96,7 +97,7 @@ function split(pattern: unknown, value: unknown, limit: unknown): readonly strin
   for (const { start, end } of matchesOf(text(pattern), whole)) {
     if (parts.length === max - 1) break;
     last = start;
-    // An empty match at the start divides nothing.
+    // An empty match at the start splits nothing.
     if (end > 0) parts.push(whole.slice(from, start));
     from = end;
   }

@@ -1,6 +1,6 @@
 import { entriesOf, isList, isMap, lookUp, sizeOf } from '../values.ts';
 
-/** Of one comparison. A template can build lists that contain the same list many times. */
+/** Limit per comparison. A template can build lists that contain the same list many times. */
 const valuesMax = 1_000_000;
 
 /** Whether two values are deeply equal. */

@@ -1,4 +1,4 @@
-/** Functions of sprig for strings. */
+/** Sprig's string functions. */
 import { isList, isNil } from '../values.ts';
 import type { TemplateFunctions } from '../values.ts';
 import { checkLength, count, integer, list, printed, put, text } from './arguments.ts';
@@ -15,7 +15,7 @@ function indent(spaces: unknown, value: unknown): string {
   return pad + lines.join(`\n${pad}`);
 }
 
-/** A negative length keeps the end. Characters are never divided. */
+/** A negative length keeps the end. Characters are never split. */
 function truncate(length: unknown, value: unknown): string {
   const letters = Array.from(text(value));
   const max = count(length);
@@ -39,11 +39,14 @@ function abbreviate(offset: number, width: number, value: string): string {
   return `...${letters.slice(letters.length - (width - 3)).join('')}`;
 }
 
-/** Before a word within "HTTPServer", "firstName" or "http2xx"; digits belong to the word before them, unless small letters follow. */
+/**
+ * Word boundaries within "HTTPServer", "firstName" or "http2xx". Digits belong to the preceding word, unless lowercase
+ * letters follow.
+ */
 const inner =
   /(?<=\p{Lu})(?=\p{Lu}\p{Ll})|(?<=[\p{Ll}\p{N}])(?=\p{Lu})|(?<=\p{L})(?=\p{N}+\p{Ll})(?<!\p{N}\p{Ll}*)/gu;
 
-/** Spaces, hyphens and underscores become the separator, one by one. */
+/** Each space, hyphen and underscore becomes one separator. */
 const divided = (separator: string, value: string): string =>
   value
     .replace(inner, separator)
@@ -113,7 +116,7 @@ const cut = (value: string, part: string, isAtEnd: boolean): string =>
 const swapped = (letter: string): string =>
   letter === letter.toLowerCase() ? letter.toUpperCase() : letter.toLowerCase();
 
-/** Items as texts, without null; a single value is a list of one. */
+/** Items as strings, without null; a single value is a list of one. */
 export const texts = (value: unknown): readonly string[] =>
   isNil(value) ? [] : given(isList(value) ? list(value) : [value]).map(printed);
 

@@ -1,4 +1,4 @@
-/** Functions that Helm has and charts here cannot have. They end the rendering only where they are called. */
+/** Helm functions that are not supported here. They abort rendering only when called. */
 import type { TemplateFunctions } from '../values.ts';
 
 const secrets =
@@ -7,7 +7,7 @@ const hashes = 'charts make no password hashes: pass them as values';
 
 const reasons: Readonly<Record<string, string>> = {
   lookup: 'charts cannot read the cluster: pass what they need as values',
-  getHostByName: 'charts cannot look up names: pass the address as a value',
+  getHostByName: 'charts cannot resolve host names: pass the address as a value',
   toToml: 'charts write JSON and YAML only',
   mustToToml: 'charts write JSON and YAML only',
   fromToml: 'charts read JSON and YAML only',

@@ -1,11 +1,11 @@
-/** Functions of sprig for URLs and paths. */
+/** Sprig's URL and path functions. */
 import type { TemplateFunctions } from '../values.ts';
 import { dict, has, text } from './arguments.ts';
 import type { Dict } from './arguments.ts';
 
 const urlParts = /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/i;
 
-/** The parts as they are written: a port stays, also the usual one. */
+/** Returns the parts as written: a port is kept even if it is the default. */
 function urlParse(value: unknown): Dict {
   const [all, scheme = '', authority, path = '', query = '', fragment = ''] =
     urlParts.exec(text(value)) ?? [];
@@ -39,7 +39,7 @@ function urlJoin(value: unknown): string {
   return `${scheme}${place}${part('query', '?')}${encodeURI(part('fragment', '#'))}`;
 }
 
-/** The shortest equal path, without `.`, `..` and double slashes. */
+/** The shortest equivalent path, without `.`, `..` and double slashes. */
 function cleanPath(path: string): string {
   const isAbsolute = path.startsWith('/');
   const parts: string[] = [];

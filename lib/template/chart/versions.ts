@@ -1,4 +1,4 @@
-/** Functions of sprig for semantic versions. */
+/** Sprig's semantic version functions. */
 import { compare, parse, Range, satisfies } from 'semver';
 import type { SemVer } from 'semver';
 import { ClusterError } from '../../errors.ts';
@@ -17,14 +17,14 @@ function parseVersion(written: string): SemVer | undefined {
   return parse(`${core}${'.0'.repeat(missing)}${rest}`) ?? undefined;
 }
 
-/** `1.2-0` is 1.2.0-0, and `*-0` any version, also a pre-release. */
+/** `1.2-0` is 1.2.0-0, and `*-0` is any version, including pre-releases. */
 function withAllParts(_: string, core: string, label: string): string {
   const parts = core.split('.').map((part) => (/^\d/.test(part) ? part : '0'));
   const isAny = !/^\d/.test(core);
   return `${isAny ? '>=' : ''}${[...parts, '0', '0'].slice(0, 3).join('.')}-${label}`;
 }
 
-/** In the syntax of npm's library: a comma is a space, and there is no `!=`. */
+/** Translates to npm's semver syntax, which has spaces instead of commas, and no `!=`. */
 function isInGroup(version: SemVer, group: string): boolean {
   const words = group
     .replaceAll(',', ' ')
@@ -37,7 +37,7 @@ function isInGroup(version: SemVer, group: string): boolean {
   const rest = words.replace(/!=\S+/g, ' ').trim();
   for (const one of [...excluded, rest])
     if (!isRange(one)) throw new SyntaxError(`improper constraint: ${group.trim()}`);
-  // As in Go's library, one pre-release in a constraint admits those of all versions.
+  // As in Go's library, any pre-release in a constraint admits pre-releases of all versions.
   const options = { includePrerelease: /\d-\w/.test(words) };
   return (
     satisfies(version, rest || '*', options) &&
@@ -54,8 +54,8 @@ function isRange(written: string): boolean {
 }
 
 /**
- * Whether a version matches a constraint such as `>=1.2, <2 || ^3`. INVALID_ARGUMENT if one of them is invalid. Pre-releases
- * only match constraints with one.
+ * Whether a version matches a constraint such as `>=1.2, <2 || ^3`. INVALID_ARGUMENT for an invalid version or an
+ * overlong constraint; SyntaxError for an invalid constraint. Pre-releases only match constraints that contain one.
  */
 export function matchesVersion(constraint: string, written: string): boolean {
   const version = parseVersion(written);

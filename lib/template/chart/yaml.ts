@@ -29,7 +29,7 @@ const grouped: ScalarTag = {
   },
 };
 
-/** The documents in a text, with their errors; none if it is empty. */
+/** The documents in `text`, with their errors; none if it is empty. */
 export function parseYaml(text: string): readonly Document[] {
   const documents = parseAllDocuments(text, {
     merge: true,
@@ -48,7 +48,7 @@ export function parseYaml(text: string): readonly Document[] {
   return documents;
 }
 
-/** Texts such as "yes" and "0123" are quoted, since some readers take them for other types. */
+/** Strings such as "yes" and "0123" are quoted, since some parsers read them as other types. */
 export function writeYaml(value: unknown, indentSeq: boolean): string {
   const write = (one: unknown): string =>
     stringify(one, {
@@ -57,6 +57,6 @@ export function writeYaml(value: unknown, indentSeq: boolean): string {
       aliasDuplicateObjects: false,
       compat: 'yaml-1.1',
     }).replace(/\n$/, '');
-  // On its own, a text with several lines would not be indented, and would end after a key.
+  // At the top level a multi-line string would not be indented, so it would be cut off when placed after a key.
   return typeof value === 'string' ? write({ x: value }).replace(/^x:\s/, '') : write(value);
 }
