@@ -1,9 +1,9 @@
-/** Finds where an attribute was written, for messages about the normal form. */
+/** Finds an attribute's source location, for messages about the normal form. */
 import type { UsageError } from '../cli.ts';
 import type { ComposeNode, MapNode, Place } from './node.ts';
 import { Problem, placeText, problemsIn, together } from './problem.ts';
 
-/** The value whose name `path` starts with, and the rest of the path. Names of services may have dots. */
+/** Returns the child that `path` starts with, and the rest of the path. Service names may contain dots. */
 function step(node: ComposeNode, path: string): readonly [ComposeNode, string] | undefined {
   if (node.kind === 'scalar') return undefined;
   if (node.kind === 'list') {
@@ -20,7 +20,7 @@ function step(node: ComposeNode, path: string): readonly [ComposeNode, string] |
   return [value, path.slice(name.length).replace(/^\./, '')];
 }
 
-/** Of the attribute, or of the closest one around it that the file has. */
+/** Location of the attribute, or of its closest ancestor in the file. */
 function placeOf(root: MapNode, attribute: string): Place {
   let node: ComposeNode = root;
   let path = attribute;
@@ -32,7 +32,7 @@ function placeOf(root: MapNode, attribute: string): Place {
   return node.at;
 }
 
-/** Where the attribute is that a message starts with, as in `services.web.ports: ...`. */
+/** Location of the attribute that a message starts with, as in `services.web.ports: ...`. */
 function placeIn(root: MapNode, message: string): Place | undefined {
   const [, attribute = ''] = /^([^\s:]+)[ :]/.exec(message) ?? [];
   const isKnown = attribute.includes('.') && root.entries.has(attribute.split('.')[0] ?? '');
@@ -44,7 +44,7 @@ export function withPlace(root: MapNode, message: string): string {
   return at === undefined ? message : `${placeText(at)}: ${message}`;
 }
 
-/** An error about the normal form, which can consist of several, with the places in the files. */
+/** Adds source locations to an error about the normal form, which may combine several errors. */
 export const errorWithPlace = (root: MapNode, error: UsageError): UsageError =>
   together(
     problemsIn(error).map((one) => {

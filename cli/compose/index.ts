@@ -14,13 +14,13 @@ export { projectText } from './print.ts';
 
 export interface ReadProject {
   readonly project: ComposeProject;
-  /** Absolute: relative paths in the files start here. */
+  /** Absolute. Relative paths in the files are resolved against it. */
   readonly folder: string;
-  /** Variables of the caller and of `.env`, from which secrets and configs may take their content. */
+  /** Variables from the caller's environment and `.env`, from which secrets and configs may take their content. */
   readonly env: ReadonlyMap<string, string>;
-  /** Absolute forms of the paths that were relative: they mean the machine of the user. */
+  /** Absolute forms of the relative paths, which refer to the user's machine. */
   readonly localPaths: ReadonlySet<string>;
-  /** As `FILE:LINE:COLUMN: ATTRIBUTE: CAUSE`. */
+  /** Formatted as `FILE:LINE:COLUMN: ATTRIBUTE: CAUSE`. */
   readonly warnings: readonly string[];
   /** Adds `FILE:LINE:COLUMN` to a message about the project that starts with an attribute. */
   readonly withPlace: (message: string) => string;

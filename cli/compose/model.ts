@@ -62,12 +62,12 @@ export interface ComposeService extends Extensions {
   readonly cpus?: number;
   readonly cpuset?: string;
   readonly cpu_shares?: number;
-  /** null: the image's. */
+  /** null: use the image's command. */
   readonly command: readonly string[] | null;
   readonly configs?: readonly ComposeFileReference[];
   readonly container_name?: string;
   readonly credential_spec?: ComposeCredentialSpec;
-  /** Also what `links`, `volumes_from` and `service:NAME` refer to. */
+  /** Includes the services that `links`, `volumes_from` and `service:NAME` refer to. */
   readonly depends_on?: Readonly<Record<string, ComposeDependency>>;
   readonly deploy?: ComposeDeploy;
   readonly device_cgroup_rules?: readonly string[];
@@ -76,10 +76,10 @@ export interface ComposeService extends Extensions {
   readonly dns_opt?: readonly string[];
   readonly dns_search?: readonly string[];
   readonly domainname?: string;
-  /** null: the image's. */
+  /** null: use the image's entrypoint. */
   readonly entrypoint: readonly string[] | null;
   readonly provider?: ComposeProvider;
-  /** With the content of `env_file`. */
+  /** Includes the variables from `env_file`. */
   readonly environment?: Variables;
   readonly expose?: readonly string[];
   readonly external_links?: readonly string[];
@@ -93,7 +93,7 @@ export interface ComposeService extends Extensions {
   readonly init?: boolean;
   readonly ipc?: string;
   readonly isolation?: string;
-  /** With the content of `label_file`. */
+  /** Includes the labels from `label_file`. */
   readonly labels?: TextMap;
   readonly links?: readonly string[];
   readonly logging?: ComposeLogging;

@@ -1,11 +1,11 @@
-/** The content of Compose files as a tree whose nodes know where they were written. */
+/** Compose files as a tree whose nodes carry their source location. */
 
 export interface Place {
   readonly file: string;
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
   readonly column: number;
-  /** Names of variables in the text here that are not set: the probable cause if the value is not valid. */
+  /** Unset variables used in this value: the probable cause if it is invalid. */
   readonly unset?: readonly string[];
 }
 

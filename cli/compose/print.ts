@@ -4,7 +4,7 @@ import type { ComposeNetwork, ComposeProject, ComposeService } from './model.ts'
 
 type ProjectFormat = 'yaml' | 'json';
 
-/** The text can be deployed again. It ends with a newline. */
+/** The output can be deployed again. It ends with a newline. */
 export function projectText(project: ComposeProject, format: ProjectFormat): string {
   if (format === 'json') {
     const entries = Object.entries(project).toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -16,7 +16,7 @@ export function projectText(project: ComposeProject, format: ProjectFormat): str
     services: mapValues(services, shortService),
     ...(networks === undefined ? {} : { networks: mapValues(networks, shortNetwork) }),
   };
-  // Readers of YAML 1.1 take words such as yes for booleans.
+  // YAML 1.1 parsers read words such as yes as booleans.
   return stringify(short, withoutVariables, {
     compat: 'yaml-1.1',
     lineWidth: 0,
@@ -24,7 +24,7 @@ export function projectText(project: ComposeProject, format: ProjectFormat): str
   });
 }
 
-/** A dollar sign would start a variable. */
+/** Escapes dollar signs, which would start a variable. */
 const withoutVariables = (_name: unknown, value: unknown): unknown =>
   typeof value === 'string' ? value.replaceAll('$', '$$$$') : value;
 
@@ -38,7 +38,7 @@ const isIdle = (value: unknown): boolean =>
   value === null ||
   (typeof value === 'object' && !Array.isArray(value) && Object.keys(value).length === 0);
 
-/** YAML does without attributes that say nothing. */
+/** The YAML output omits empty attributes. */
 const withoutIdle = <T extends object>(value: T, ...names: readonly string[]): object =>
   Object.fromEntries(
     Object.entries(value).filter(([name, entry]) => !names.includes(name) || !isIdle(entry)),

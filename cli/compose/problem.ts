@@ -4,7 +4,7 @@ import type { Place } from './node.ts';
 
 export const placeText = ({ file, line, column }: Place): string => `${file}:${line}:${column}`;
 
-/** A mistake in a file. */
+/** An error at a location in a file. */
 export class Problem extends UsageError {
   readonly at: Place;
 
@@ -21,7 +21,7 @@ export function problemAt(at: Place, attribute: string, cause: string): UsageErr
   return new Problem(at, attribute === '' ? why : `${attribute}: ${why}`);
 }
 
-/** Runs a parser of `cli/compose/syntax`, and adds place and attribute to its errors. */
+/** Runs a parser from `cli/compose/syntax`, and adds the location and attribute to its errors. */
 export function parsedAt<T>(at: Place, attribute: string, parse: () => T): T {
   try {
     return parse();
@@ -32,13 +32,15 @@ export function parsedAt<T>(at: Place, attribute: string, parse: () => T): T {
 
 const listedMax = 20;
 
-/** The mistakes in all parts of a project. */
+/** All errors in a project. */
 class Problems extends UsageErrors {
   readonly all: readonly UsageError[];
 
   constructor(all: readonly UsageError[]) {
     const lines = all.slice(0, listedMax).map(({ message }) => message);
-    super(all.length > listedMax ? [...lines, `only ${listedMax} mistakes are listed`] : lines);
+    super(
+      all.length > listedMax ? [...lines, `only the first ${listedMax} errors are listed`] : lines,
+    );
     this.all = all;
   }
 }
@@ -46,7 +48,7 @@ class Problems extends UsageErrors {
 export const problemsIn = (error: UsageError): readonly UsageError[] =>
   error instanceof Problems ? error.all : [error];
 
-/** An error for all of them. A part that is used several times, as through an anchor, is wrong only once. */
+/** Combines errors into one. A part that is used several times, e.g. through an anchor, is reported only once. */
 export function together(errors: readonly UsageError[]): UsageError {
   const placed = new Map<string, UsageError>();
   for (const error of errors.flatMap(problemsIn)) {
@@ -58,7 +60,7 @@ export function together(errors: readonly UsageError[]): UsageError {
   return only !== undefined && sorted.length === 1 ? only : new Problems(sorted);
 }
 
-/** By their places. Files stay in the order in which they were found to be wrong. */
+/** Sorts by location. Files stay in the order of their first error. */
 function inOrder(errors: readonly UsageError[]): readonly UsageError[] {
   const placeOf = (error: UsageError): Place =>
     error instanceof Problem ? error.at : { file: '', line: 0, column: 0 };
@@ -69,7 +71,7 @@ function inOrder(errors: readonly UsageError[]): readonly UsageError[] {
   });
 }
 
-/** Changes every item. Throws the usage errors of all items as one. */
+/** Maps every item, and throws all their usage errors as one. */
 export function changeAll<T, R>(items: Iterable<T>, change: (item: T, index: number) => R): R[] {
   const results: R[] = [];
   const errors: UsageError[] = [];
@@ -86,7 +88,7 @@ export function changeAll<T, R>(items: Iterable<T>, change: (item: T, index: num
   return results;
 }
 
-/** Runs every step. Throws the usage errors of all as one. */
+/** Runs every step, and throws all their usage errors as one. */
 export const runAll = (steps: readonly (() => void)[]): void => {
   changeAll(steps, (step) => {
     step();

@@ -1,11 +1,11 @@
 /** The structures inside a service of the [normal form](model.ts). */
 
-/** Users' own fields, in every structure. */
+/** User-defined fields, allowed in every structure. */
 export interface Extensions {
   readonly [field: `x-${string}`]: unknown;
 }
 
-/** As Go writes it: `1m30s`. */
+/** In Go's format: `1m30s`. */
 export type ComposeDuration = string;
 /** Bytes as decimal digits; `-1` where that means unlimited. */
 export type ComposeBytes = string;
@@ -204,7 +204,7 @@ export interface ComposePort extends Extensions {
   readonly mode: string;
   readonly host_ip?: string;
   readonly target: number;
-  /** A port or a range `80-90` from which one is taken; absent: any free port. */
+  /** A port, or a range `80-90` from which one is chosen; absent: any free port. */
   readonly published?: string;
   readonly protocol: string;
   readonly app_protocol?: string;

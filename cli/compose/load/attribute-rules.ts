@@ -1,7 +1,7 @@
 /** Rules for attributes by their path, such as `services.*.ports`; `*` stands for any name, `[]` for the items of a list. */
 import type { ComposeNode } from '../node.ts';
 
-/** What remains of the paths below some attribute. */
+/** The rules below some attribute, with the remainder of their paths. */
 export type Rules<T> = readonly { readonly steps: readonly string[]; readonly rule: T }[];
 
 export const rulesOf = <T>(table: Readonly<Record<string, T>>): Rules<T> =>
@@ -21,7 +21,7 @@ export const attributeOf = (parent: string, name: string): string =>
 /** `attribute` is the path of `node`, as in `services.web.ports[0]`. */
 export type Change = (node: ComposeNode, attribute: string) => ComposeNode;
 
-/** Applies changes to the attributes that have one. */
+/** Applies each rule's change to the attributes that it matches. */
 export function changed<T extends ComposeNode>(
   node: T,
   rules: Rules<Change>,

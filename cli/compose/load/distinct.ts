@@ -1,4 +1,4 @@
-/** Removes repeated items of lists: a later one replaces the earlier one in its place. */
+/** Deduplicates lists: a later item replaces the earlier one and takes its position. */
 import { UsageError } from '../../cli.ts';
 import type { ComposeNode } from '../node.ts';
 import { parseDevice } from '../syntax/devices.ts';
@@ -9,10 +9,10 @@ import { changed, rulesOf } from './attribute-rules.ts';
 import type { Change } from './attribute-rules.ts';
 import { entriesOf, textNode, textOf } from './nodes.ts';
 
-/** Undefined for an item that is never a repetition. */
+/** Undefined for an item that never counts as a duplicate. */
 type KeyOf = (item: ComposeNode) => string | undefined;
 
-/** Invalid items stay as they are: the normal form refuses them, together with all others. */
+/** Invalid items are kept: normalisation rejects them, and reports them with all other errors. */
 function unlessInvalid<T>(parse: () => T): T | undefined {
   try {
     return parse();
@@ -77,7 +77,7 @@ const byPort: KeyOf = (item) => {
   return target && portKey({ target: +target, published, hostIp, protocol: protocol as 'tcp' });
 };
 
-/** A range of targets becomes several items, since a later file may repeat one of them. */
+/** Expands a target port range into several items, since a later file may repeat one of them. */
 const ports: Change = (node, attribute) => {
   if (node.kind !== 'list') return node;
   const items = node.items.flatMap((item) => {

@@ -1,4 +1,4 @@
-/** The variables of a project: the caller's environment over that of `.env` files. */
+/** A project's variables: the caller's environment overrides `.env` files. */
 import { basename } from 'node:path';
 import type { Place } from '../node.ts';
 import { parseEnvFile } from '../syntax/env-files.ts';

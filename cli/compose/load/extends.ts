@@ -12,11 +12,11 @@ export interface ServiceFile {
   readonly path: string;
   readonly root: MapNode;
   readonly cleared: readonly Path[];
-  /** Another file, by its path in this one. `at` and `attribute` are for errors. */
+  /** Opens another file by the path written in this one. `at` and `attribute` are used in errors. */
   other(path: string, at: Place, attribute: string): Promise<ServiceFile>;
 }
 
-/** More is a mistake, and would take long. */
+/** A longer chain is a mistake, and would be slow to resolve. */
 const chainMax = 100;
 
 export async function withExtendedServices(file: ServiceFile): Promise<MapNode> {
@@ -71,11 +71,11 @@ class Extender {
         node.at,
         attribute,
         chain.includes(key)
-          ? `the services extend each other: ${[...chain, key].join(', ')}`
-          : `more than ${chainMax} services extend each other`,
+          ? `circular reference: ${[...chain, key].join(', ')}`
+          : `the chain of extended services is longer than ${chainMax}`,
       );
     if (entriesOf(source.root.entries.get('services'))?.has(baseName) !== true)
-      throw problemAt(node.at, attribute, `there is no service '${baseName}' in ${source.path}`);
+      throw problemAt(node.at, attribute, `service '${baseName}' not found in ${source.path}`);
     const base = await this.service(source, baseName, chain);
     if (base === undefined) return own;
     const cleared = file.cleared

@@ -1,4 +1,4 @@
-/** Loads Compose files with all that they include and extend. */
+/** Loads Compose files, with everything that they include and extend. */
 import { dirname, relative, resolve } from 'node:path';
 import { UsageError } from '../../cli.ts';
 import type { MapNode, Place } from '../node.ts';
@@ -18,7 +18,7 @@ import type { ProjectFiles } from './project-files.ts';
 import { parseDocuments } from './yaml-tree.ts';
 import type { YamlDocument } from './yaml-tree.ts';
 
-/** What the paths and variables of a file refer to. */
+/** The context for resolving a file's paths and variables. */
 export interface Scope {
   /** Absolute. */
   readonly folder: string;
@@ -27,7 +27,7 @@ export interface Scope {
   readonly includedBy: readonly string[];
 }
 
-/** Files may include others several times, so a few files could lead to any number of steps. */
+/** Files may include others several times, so a few files could cause an unbounded amount of work. */
 const documentsMax = 1_000;
 
 export class FileLoader {
@@ -37,7 +37,7 @@ export class FileLoader {
   readonly #warn: Warn;
   readonly #texts = new Map<string, Promise<string | undefined>>();
   readonly #documents = new Map<string, readonly YamlDocument[]>();
-  /** Of included files, for secrets and configs that refer to them. */
+  /** Variables from included files that secrets and configs refer to. */
   readonly sharedVariables = new Map<string, string>();
   /** Paths that were relative. */
   readonly localPaths = new Set<string>();
@@ -86,7 +86,7 @@ export class FileLoader {
     if (text === undefined)
       throw from === undefined
         ? new UsageError(`${name}: no such file`)
-        : problemAt(from, attribute, `there is no file ${name}`);
+        : problemAt(from, attribute, `no such file: ${name}`);
     const parsed = this.#documents.get(path) ?? parseDocuments(name, text, this.#warn);
     this.#documents.set(path, parsed);
     return parsed;
@@ -107,7 +107,7 @@ export class FileLoader {
     return project ?? mapNode(new Map(), from ?? nowhere);
   }
 
-  /** With variables, and paths from the folder of the scope. */
+  /** Interpolates variables, and resolves paths against the scope's folder. */
   #resolved({ root, cleared }: YamlDocument, { folder, env }: Scope): YamlDocument {
     const base = { folder, home: env.get('HOME'), localPaths: this.localPaths };
     return { root: withAbsolutePaths(interpolated(root, env, this.#warn), base), cleared };
@@ -115,7 +115,7 @@ export class FileLoader {
 
   async #complete(document: YamlDocument, path: string, scope: Scope): Promise<YamlDocument> {
     const { root, cleared } = this.#resolved(document, scope);
-    // Every old file has a version, and nothing depends on it: not worth a warning.
+    // Every legacy file has a `version`, and nothing depends on it: not worth a warning.
     let whole = withEntry(withEntry(root, 'include', null), 'version', null);
     for (const include of includesOf(root)) {
       const included = await this.#included(include, path, scope);
@@ -135,7 +135,7 @@ export class FileLoader {
       throw problemAt(
         at,
         'include',
-        `the files include each other: ${[...includedBy, again].map((one) => this.nameOf(one)).join(', ')}`,
+        `include cycle detected: ${[...includedBy, again].map((one) => this.nameOf(one)).join(', ')}`,
       );
     const folder = include.folder === undefined ? dirname(paths[0] ?? path) : local(include.folder);
     const envFiles =
@@ -147,7 +147,11 @@ export class FileLoader {
     return importsOf(root, { folder, env }, (name, value, place) => {
       const other = scope.env.get(name) ?? this.sharedVariables.get(name) ?? value;
       if (other !== value)
-        throw problemAt(place, '', `variable ${name} has another value in another included file`);
+        throw problemAt(
+          place,
+          '',
+          `variable ${name} has a different value in another included file`,
+        );
       this.sharedVariables.set(name, value);
     });
   }
@@ -155,7 +159,7 @@ export class FileLoader {
   async #includedEnvFile(path: string, at: Place): Promise<EnvFileText> {
     const file = await this.envFile(path);
     if (file !== undefined) return file;
-    throw problemAt(at, 'include', `there is no file ${this.nameOf(path)}`);
+    throw problemAt(at, 'include', `no such file: ${this.nameOf(path)}`);
   }
 
   #serviceFile(
@@ -177,7 +181,7 @@ export class FileLoader {
     };
   }
 
-  /** Only its services count, so it includes nothing. */
+  /** Only the services of an extended file are used, so its `include` is ignored. */
   async #extendedFile(
     path: string,
     from: readonly [at: Place, attribute: string],
@@ -202,6 +206,6 @@ const remote = /^(?:[a-z][a-z+]+:\/\/|git@|github\.com\/)/;
 /** The absolute path of a file that another file names. */
 function localPath(given: string, { folder, env }: Scope, at: Place, attribute: string): string {
   if (remote.test(given))
-    throw problemAt(at, attribute, `'${given}' is not on this machine: download it first`);
+    throw problemAt(at, attribute, `remote file '${given}' is not supported: download it first`);
   return absolutePath(given, { folder, home: env.get('HOME') });
 }

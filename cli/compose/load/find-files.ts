@@ -76,7 +76,7 @@ async function filesAbove(start: string, files: EnvFiles, warn: Warn): Promise<r
     for (const name of names) if (await files.exists(join(folder, name))) found.push(name);
     const [first, ...others] = found;
     if (first === undefined) return [];
-    if (others.length > 0) warn(`${folder} has ${found.join(' and ')}: only ${first} is used`);
+    if (others.length > 0) warn(`found ${found.join(' and ')} in ${folder}: using ${first}`);
     return [join(folder, first)];
   };
   for (let folder = start; ; folder = dirname(folder)) {
@@ -84,7 +84,7 @@ async function filesAbove(start: string, files: EnvFiles, warn: Warn): Promise<r
     if (main.length > 0) return [...main, ...(await firstOf(folder, overrideNames))];
     if (dirname(folder) === folder)
       throw new UsageError(
-        `no compose.yaml in ${start} or the folders above it: go to its folder, or name the file`,
+        `no compose.yaml in ${start} or any parent directory: change to the project directory, or specify the file`,
       );
   }
 }

@@ -1,4 +1,4 @@
-/** The attribute `include`: other Compose files that belong to the project. */
+/** The `include` attribute: other Compose files that belong to the project. */
 import type { ComposeNode, MapNode, Place } from '../node.ts';
 import { problemAt } from '../problem.ts';
 import { entriesOf, isNull, itemsOf, mapNode, textNode, textOf, withEntry } from './nodes.ts';
@@ -9,7 +9,7 @@ import type { Change } from './attribute-rules.ts';
 export interface Include {
   /** The later ones are merged over the first. */
   readonly paths: readonly string[];
-  /** Default: that of the first file. */
+  /** Default: the first file's folder. */
   readonly folder: string | undefined;
   /** Default: `.env` in the folder. */
   readonly envFiles: readonly string[];
@@ -20,7 +20,7 @@ export function includesOf({ entries }: MapNode): readonly Include[] {
   const node = entries.get('include');
   if (node === undefined || isNull(node)) return [];
   if (node.kind !== 'list')
-    throw problemAt(node.at, 'include', "expected a list, as in '- other/compose.yaml'");
+    throw problemAt(node.at, 'include', "expected a list, e.g. '- other/compose.yaml'");
   return node.items.map((item, at) => includeOf(item, `include[${at}]`));
 }
 
@@ -30,12 +30,16 @@ function includeOf(node: ComposeNode, attribute: string): Include {
   const long = entriesOf(node) ?? new Map([['path', node]]);
   for (const [name, { at }] of long)
     if (!known.includes(name))
-      throw problemAt(at, attributeOf(attribute, name), `unknown: use ${known.join(', ')}`);
+      throw problemAt(
+        at,
+        attributeOf(attribute, name),
+        `unknown attribute: use ${known.join(', ')}`,
+      );
   const textsOf = (name: string): readonly string[] =>
     itemsOf(long.get(name)).map((item) => {
       const text = textOf(item);
       if (text) return text;
-      throw problemAt(item.at, attributeOf(attribute, name), 'expected the path of a file');
+      throw problemAt(item.at, attributeOf(attribute, name), 'expected a file path');
     });
   const paths = textsOf('path');
   if (paths.length === 0) throw problemAt(node.at, attribute, "'path' is missing");
@@ -52,8 +56,8 @@ export interface IncludedScope {
 }
 
 /**
- * What a project takes from an included file, completed by what only that file knows: variables without a value, and the
- * folder of builds. `share` is called for variables that secrets and configs refer to.
+ * The sections that a project imports from an included file. Fills in what depends on that file's scope: variables
+ * without a value, and the default build context. `share` is called for variables that secrets and configs refer to.
  */
 export function importsOf(
   root: MapNode,
@@ -89,7 +93,7 @@ export function importsOf(
   );
 }
 
-/** Variables in both forms; those that `env` does not know stay without a value. */
+/** Handles both list and map syntax. Variables that are not in `env` stay without a value. */
 function valuesFrom(env: Environment, node: ComposeNode): ComposeNode {
   if (node.kind === 'scalar') return node;
   if (node.kind === 'list') {

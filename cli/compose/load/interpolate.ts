@@ -1,4 +1,4 @@
-/** Replaces variables in all values of a tree; names of attributes stay as they are. */
+/** Interpolates variables in all values of a tree; attribute names are left alone. */
 import { UsageError } from '../../cli.ts';
 import type { ComposeNode, Place } from '../node.ts';
 import { changeAll, parsedAt } from '../problem.ts';
@@ -50,13 +50,13 @@ class Interpolation {
         const value = this.#env.get(name);
         this.#lengthLeft -= value?.length ?? 0;
         if (this.#lengthLeft >= 0) return value;
-        throw new UsageError(`variable ${name} is too long to be used so often`);
+        throw new UsageError(`variable ${name} is too long to be substituted this many times`);
       },
       onUnset: (name) => {
         if (!unset.includes(name)) unset.push(name);
         if (this.#unset.has(name)) return;
         this.#unset.add(name);
-        this.#warn(`variable ${name} is not set: it counts as empty`, at);
+        this.#warn(`variable ${name} is not set: defaulting to an empty string`, at);
       },
     });
   }

@@ -33,7 +33,7 @@ export async function loadProject(
     (await nameIn(paths, env, loader)) ||
     folderNameOf(folder);
   if (name === '')
-    throw new UsageError(`the folder ${folder} gives the project no name: choose one`);
+    throw new UsageError(`cannot derive a project name from directory ${folder}: specify a name`);
   // Files use it in the names of networks and volumes.
   const named = new Map([...env, ['COMPOSE_PROJECT_NAME', name] as const]);
   const root = await loader.load(paths, { folder, env: named, includedBy: [] });
@@ -41,7 +41,7 @@ export async function loadProject(
     throw new UsageError(`${loader.nameOf(paths[0] ?? '-')}: the file is empty`);
   if (sizeOf(root) > valuesMax)
     throw new UsageError(
-      `${loader.nameOf(paths[0] ?? '-')}: more than ${valuesMax} values with all that is extended and included`,
+      `${loader.nameOf(paths[0] ?? '-')}: more than ${valuesMax} values after resolving extends and include`,
     );
   return {
     name,
@@ -63,7 +63,7 @@ async function nameIn(
   for (const path of paths)
     for (const { root } of await loader.documents(path)) {
       const node = root.entries.get('name');
-      // Warnings follow when the whole file is read.
+      // Warnings are emitted later, when the whole file is read.
       const name = node && textOf(interpolated(node, env, () => undefined));
       if (name) names.push(projectNameOf(name));
     }

@@ -1,4 +1,4 @@
-/** Makes the paths of a file absolute: those of an included or extended file start in its own folder. */
+/** Makes a file's paths absolute. Paths in an included or extended file are relative to that file's folder. */
 import { join, resolve } from 'node:path';
 import type { ComposeNode, ScalarNode } from '../node.ts';
 import { parsedAt } from '../problem.ts';
@@ -12,17 +12,17 @@ export interface PathBase {
   readonly folder: string;
   /** What `~` stands for. */
   readonly home: string | undefined;
-  /** Receives the paths that depend on `folder` or `home`: they mean the machine of the user. */
+  /** Collects the paths that depend on `folder` or `home`, which refer to the user's machine. */
   readonly localPaths?: Set<string>;
 }
 
 type ChangeText = (text: string) => string;
 
 export function absolutePath(path: string, { folder, home, localPaths }: PathBase): string {
-  // Paths of Windows belong to another machine.
+  // Windows paths belong to another machine.
   if (/^(?:\/|\\|[a-zA-Z]:[\\/])/.test(path)) return path.startsWith('/') ? resolve(path) : path;
-  const isOfHome = /^~(?=\/|$)/.test(path) && home !== undefined;
-  const found = isOfHome ? join(home, path.slice(1)) : resolve(folder, path);
+  const isUnderHome = /^~(?=\/|$)/.test(path) && home !== undefined;
+  const found = isUnderHome ? join(home, path.slice(1)) : resolve(folder, path);
   localPaths?.add(found);
   return found;
 }
@@ -101,7 +101,7 @@ const shortVolume =
     const source = toAbsolute(form.source);
     if (!source.slice(2).includes(':'))
       return textNode(`${source}${given.slice(form.source.length)}`, node.at);
-    // The colon of a folder's name would separate parts of the short form.
+    // A colon in the folder name would be read as a separator in the short syntax.
     const { target, readOnly, propagation, selinux } = form;
     const bind = { propagation, selinux };
     return attributes({ type: 'bind', source, target, read_only: readOnly, bind }, node.at);
@@ -118,7 +118,7 @@ function attributes(values: Readonly<Record<string, Value>>, at: ScalarNode['at'
   return mapNode(new Map<string, ComposeNode>(entries), at);
 }
 
-/** A volume can be a folder of the host. */
+/** A volume can be backed by a host folder. */
 const driverOptions =
   (path: Change): Change =>
   (node, attribute) => {

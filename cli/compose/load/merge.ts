@@ -1,4 +1,4 @@
-/** Merges a later Compose file over an earlier one, by the rule of each attribute. */
+/** Merges a later Compose file over an earlier one, using each attribute's merge rule. */
 import type { ComposeNode, ListNode, MapNode } from '../node.ts';
 import { placeText, problemAt } from '../problem.ts';
 import { attributeOf, ruleHere, rulesBelow, rulesOf } from './attribute-rules.ts';
@@ -11,7 +11,7 @@ type Merge = (earlier: ComposeNode, later: ComposeNode, attribute: string) => Co
 export const mergedProjects = (earlier: MapNode, later: MapNode): MapNode =>
   mergedBy(allRules, earlier, later, '') as MapNode;
 
-/** Merges two services, whatever their names are. */
+/** Merges two services, regardless of their names. */
 export const mergedServices = (earlier: MapNode, later: MapNode, attribute: string): MapNode =>
   mergedBy(rulesBelow(rulesBelow(allRules, 'services'), '*'), earlier, later, attribute) as MapNode;
 
@@ -56,13 +56,13 @@ function mergedMaps(
   return { ...earlier, entries };
 }
 
-/** Repeated items are removed later, from the complete list. */
+/** Duplicates are removed later, from the complete list. */
 const appended = (earlier: ComposeNode, later: ComposeNode): ListNode =>
   listNode([...itemsOf(earlier), ...itemsOf(later)], later.at);
 
 const replaced: Merge = (_earlier, later) => later;
 
-/** Null returns to the value of the image. */
+/** Like `replaced`, but null overrides too, restoring the image's value. */
 const replacedByNull: Merge = (_earlier, later) => later;
 
 /** `NAME=VALUE` for the entries of a map. */
@@ -88,7 +88,7 @@ const pairwise: Merge = (earlier, later, attribute) =>
 const hosts: Merge = (earlier, later, attribute) =>
   appended(pairs(earlier, attribute), pairs(later, attribute));
 
-/** A list of names counts as a map, in which each name has the value that `valueOf` gives. */
+/** Treats a list of names as a map whose values come from `valueOf`. */
 const byName =
   (valueOf: (name: ComposeNode) => ComposeNode): Merge =>
   (earlier, later, attribute) => {
@@ -118,7 +118,7 @@ const started = ({ at }: ComposeNode): ComposeNode =>
     at,
   );
 
-/** Options belong to a driver. */
+/** Options are merged only if the driver stays the same. */
 const logging: Merge = (earlier, later, attribute) => {
   if (earlier.kind !== 'map' || later.kind !== 'map') return later;
   const [before, after] = [earlier, later].map(({ entries }) => textOf(entries.get('driver')));
@@ -126,7 +126,7 @@ const logging: Merge = (earlier, later, attribute) => {
   return isSame ? mergedMaps([], earlier, later, attribute) : later;
 };
 
-/** Text is the context. */
+/** A string is shorthand for the context. */
 const build: Merge = (earlier, later, attribute) => {
   const toMap = (node: ComposeNode): ComposeNode =>
     node.kind === 'scalar' ? mapNode(new Map([['context', node]]), node.at) : node;

@@ -29,7 +29,7 @@ export const entriesOf = (
 ): ReadonlyMap<string, ComposeNode> | undefined =>
   node?.kind === 'map' ? node.entries : undefined;
 
-/** The text of an attribute; undefined if it is missing, null, or no scalar. */
+/** The text of an attribute; undefined if it is missing, null, or not a scalar. */
 export function textOf(node: ComposeNode | undefined): string | undefined {
   return node?.kind === 'scalar' && node.value !== null ? node.text : undefined;
 }
@@ -51,7 +51,7 @@ export function itemsOf(node: ComposeNode | undefined): readonly ComposeNode[] {
 export const kindName = (node: ComposeNode): string =>
   node.kind === 'list' ? 'a list' : node.kind === 'map' ? 'a map' : 'a single value';
 
-/** The number of values in a tree. Parts that occur several times are counted quickly. */
+/** The number of values in a tree. Shared subtrees are traversed only once. */
 export function sizeOf(root: ComposeNode): number {
   const known = new Map<ComposeNode, number>();
   const count = (node: ComposeNode): number => {

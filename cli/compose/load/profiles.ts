@@ -3,7 +3,7 @@ import type { ComposeNode, MapNode } from '../node.ts';
 import { changeAll, problemAt } from '../problem.ts';
 import { entriesOf, itemsOf, mapNode, textOf, withEntry } from './nodes.ts';
 
-/** `profiles`: of the command line; otherwise COMPOSE_PROFILES counts. */
+/** `profiles` comes from the command line, and takes precedence over COMPOSE_PROFILES. */
 export function activeProfiles(
   profiles: readonly string[],
   env: ReadonlyMap<string, string>,
@@ -64,7 +64,7 @@ interface Reference {
 
 const namespaces = ['network_mode', 'ipc', 'pid', 'uts', 'cgroup'];
 
-/** Services that this one cannot do without. */
+/** Services that this one requires. */
 function referencesOf({ entries }: MapNode): readonly Reference[] {
   const dependencies = entries.get('depends_on');
   const required: readonly (readonly [string, ComposeNode])[] =

@@ -1,14 +1,14 @@
-/** Reads the files of a project from disk. */
+/** Reads a project's files from disk. */
 import { stat } from 'node:fs/promises';
 import { ClusterError } from '#lib';
 import { readTextFile } from '#lib/text-file-io';
 import { UsageError } from '../../cli.ts';
 import type { ProjectFiles } from './load-project.ts';
 
-/** A signal aborts the wait for a pipe. */
+/** `signal` aborts a read that is blocked on a pipe. */
 export const projectFiles = (signal: AbortSignal): ProjectFiles => ({
   async read(path) {
-    // A folder is not a file: many projects have one named .env.
+    // Treat a folder as missing: many projects have one named .env.
     if (path !== '-' && !(await isFile(path))) return undefined;
     try {
       return await readTextFile(path, { signal });
@@ -23,7 +23,7 @@ async function isFile(path: string): Promise<boolean> {
     return !(await stat(path)).isDirectory();
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
-    // Reading explains other errors.
+    // Any other error is reported when the file is read.
     return !['ENOENT', 'ENOTDIR'].includes(code);
   }
 }

@@ -1,4 +1,4 @@
-/** What the loader is asked for, and what it answers. */
+/** The loader's request and result types. */
 import type { MapNode, Place } from '../node.ts';
 
 export interface LoadRequest {
@@ -6,9 +6,9 @@ export interface LoadRequest {
   readonly files: readonly string[];
   /** The working folder, absolute. */
   readonly folder: string;
-  /** Default: the folder of the first file. */
+  /** Default: the first file's folder. */
   readonly projectFolder?: string;
-  /** The environment of the caller. */
+  /** The caller's environment. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Used instead of `.env`. */
   readonly envFiles: readonly string[];
@@ -27,13 +27,13 @@ export interface LoadedProject {
   /** Absolute. */
   readonly folder: string;
   /**
-   * Everything is merged, with variables replaced and absolute paths. Inactive services are removed. Short forms are still
-   * short.
+   * Fully merged, with variables interpolated and paths made absolute. Inactive services are removed. Short forms are
+   * not expanded yet.
    */
   readonly root: MapNode;
-  /** The caller's environment over that of `.env`. */
+  /** The caller's environment, overriding `.env`. */
   readonly env: ReadonlyMap<string, string>;
-  /** Absolute forms of the paths that were relative: they mean the machine of the user. */
+  /** Absolute forms of the relative paths, which refer to the user's machine. */
   readonly localPaths: ReadonlySet<string>;
   readonly warnings: readonly ComposeWarning[];
 }

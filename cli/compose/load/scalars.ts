@@ -1,4 +1,4 @@
-/** Reads plain YAML scalars as the parser of Compose does, which is neither YAML 1.1 nor 1.2. */
+/** Resolves plain YAML scalars like Compose's parser, which follows neither YAML 1.1 nor 1.2. */
 import type { ScalarNode } from '../node.ts';
 
 const integer = /^[-+]?(?:0b[01_]+|0o?[0-7_]+|0x[0-9a-fA-F_]+|[0-9][0-9_]*)$/;
@@ -11,7 +11,7 @@ const words: ReadonlyMap<string, ScalarNode['value']> = new Map([
   ...['false', 'False', 'FALSE'].map((text) => [text, false] as const),
 ]);
 
-/** `yes`, `no`, `on`, `off`, `22:22` and dates are text; `0440` and `0o440` are octal. */
+/** `yes`, `no`, `on`, `off`, `22:22` and dates are strings; `0440` and `0o440` are octal. */
 export function plainValue(text: string): ScalarNode['value'] {
   const word = words.get(text);
   if (word !== undefined) return word;

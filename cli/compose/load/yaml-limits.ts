@@ -1,15 +1,15 @@
-/** Refuses YAML whose parsing would take long: the parser takes time for each word, and a call for each level. */
+/** Rejects YAML that would be too expensive to parse: each token costs time, and each nesting level a stack frame. */
 import { Lexer } from 'yaml';
 
-/** Words and punctuation. A file of 100 000 lines has so many. */
+/** Roughly the number of tokens in a file of 100 000 lines. */
 const tokensMax = 600_000;
 const depthMax = 100;
 
-/** Tokens that are not in the text: they announce a document, a scalar, or the end of a flow collection. */
+/** Synthetic lexer tokens that mark a document, a scalar, or the end of a flow collection. */
 const marks = ['\u0002', '\u001F', '\u0018'];
 
-/** What is wrong with the text, if it goes beyond a limit. */
-export function excessOf(
+/** Describes the limit that the text exceeds, if any. */
+export function exceededLimit(
   text: string,
 ): { readonly cause: string; readonly offset: number } | undefined {
   let [offset, tokens, brackets, dashes] = [0, 0, 0, 0];

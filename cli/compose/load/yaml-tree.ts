@@ -5,18 +5,18 @@ import { slipIn } from '../../flags/parse/yaml-slips.ts';
 import { problemAt } from '../problem.ts';
 import type { ComposeNode, MapNode, Place } from '../node.ts';
 import { plainValue } from './scalars.ts';
-import { excessOf } from './yaml-limits.ts';
+import { exceededLimit } from './yaml-limits.ts';
 
-/** Names of attributes from the top, as in ["services", "web", "ports"]. */
+/** Attribute names from the root, as in ["services", "web", "ports"]. */
 export type Path = readonly string[];
 
 export interface YamlDocument {
   readonly root: MapNode;
-  /** Attributes tagged `!reset` or `!override`: what earlier files say about them does not count. */
+  /** Attributes tagged `!reset` or `!override`: their values from earlier files are discarded. */
   readonly cleared: readonly Path[];
 }
 
-/** Values of a file after aliases are expanded: a short file can otherwise fill the memory. */
+/** Values per file after alias expansion: without a limit, a short file could exhaust memory. */
 const valuesMax = 100_000;
 const depthMax = 100;
 
@@ -51,13 +51,13 @@ export function parseDocuments(
     const { line, col } = lines.linePos(offset);
     return { file, line, column: col };
   };
-  const excess = excessOf(text);
+  const excess = exceededLimit(text);
   if (excess !== undefined) {
     const before = text.slice(0, excess.offset).split('\n');
     const column = (before.at(-1)?.length ?? 0) + 1;
     throw problemAt({ file, line: before.length, column }, '', excess.cause);
   }
-  // The failsafe schema leaves scalars as text. Its check for unique keys takes quadratic time.
+  // The failsafe schema leaves scalars as strings. The library's unique key check takes quadratic time.
   const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false } as const;
   const documents = parseAllDocuments(text, { ...options, uniqueKeys: false, logLevel: 'silent' });
   return documents.flatMap((document) => {
@@ -73,7 +73,7 @@ export function parseDocuments(
       throw problemAt(
         placeOf(contents.range?.[0] ?? 0),
         '',
-        'expected attributes such as services:',
+        'expected a map with top-level attributes such as services:',
       );
     return [{ root: node, cleared }];
   });
@@ -89,14 +89,14 @@ class TreeBuilder {
     this.#warn = warn;
   }
 
-  /** `key` is the place of the name before the value, if there is one. */
+  /** `key` is the location of the value's key, if it has one. */
   build(given: unknown, depth: number, key: Place | undefined): Built {
     const node = given as Node | null;
     const start =
       node?.range === undefined || node.range === null ? key : this.#placeOf(node.range[0]);
-    // A value below its name is found by the name.
+    // A value that starts below its key is reported at the key.
     const at = key !== undefined && start?.line !== key.line ? key : start;
-    if (at === undefined) throw new Error('a YAML node without a place');
+    if (at === undefined) throw new Error('YAML node has no source location');
     if (isAlias(node)) return this.#aliased(node.source, at);
     const tooDeep = (): Error => problemAt(at, '', `more than ${depthMax} levels of nesting`);
     if (depth > depthMax) throw tooDeep();
@@ -117,7 +117,7 @@ class TreeBuilder {
   #aliased(name: string, at: Place): Built {
     const built = this.#anchors.get(name);
     if (built === undefined)
-      throw problemAt(at, '', `*${name} has no anchor &${name} before it in this document`);
+      throw problemAt(at, '', `alias *${name} has no preceding anchor &${name} in this document`);
     return built.node === undefined ? built : { ...built, node: { ...built.node, at } };
   }
 
@@ -138,7 +138,7 @@ class TreeBuilder {
   #list(items: readonly unknown[], depth: number, at: Place): Built {
     const parts = items.map((item) => this.build(item, depth + 1, undefined));
     if (parts.some(({ cleared }) => cleared.some((path) => path.length === 0)))
-      this.#warn('!reset and !override have no effect on single items: tag the whole list', at);
+      this.#warn('!reset and !override have no effect on list items: tag the whole list', at);
     const nodes = parts.flatMap(({ node }) => (node === undefined ? [] : [node]));
     return { node: { kind: 'list', items: nodes, at }, cleared: [], size: around(parts) };
   }
@@ -151,11 +151,15 @@ class TreeBuilder {
     const cleared: Path[] = [];
     for (const { key, value } of pairs) {
       const start = this.#placeOf((key as Node | null)?.range?.[0] ?? 0);
-      if (!isScalar(key)) throw problemAt(start, '', 'expected a name before the colon');
+      if (!isScalar(key)) throw problemAt(start, '', 'expected a key before the colon');
       const name = textOf(key);
       const first = places.get(name);
       if (first !== undefined)
-        throw problemAt(start, '', `'${name}' is already given in line ${first.line}: remove one`);
+        throw problemAt(
+          start,
+          '',
+          `duplicate key '${name}', already defined at line ${first.line}: remove one`,
+        );
       places.set(name, start);
       const built = this.build(value, depth + 1, start);
       parts.push(built);
@@ -176,7 +180,7 @@ class TreeBuilder {
   }
 }
 
-/** What `<<` merges: a map, or a list of maps of which the first has priority. */
+/** What `<<` merges: a map, or a list of maps where the first takes precedence. */
 function mapsOf(built: Built, at: Place): readonly Pick<Built, 'node' | 'cleared'>[] {
   const { node } = built;
   if (node?.kind === 'map') return [built];
@@ -185,10 +189,10 @@ function mapsOf(built: Built, at: Place): readonly Pick<Built, 'node' | 'cleared
   throw problemAt(
     at,
     '',
-    "'<<' merges maps only: write the values behind the anchor as NAME: VALUE, not as a list",
+    "'<<' can only merge maps: write the anchored values as NAME: VALUE, not as a list",
   );
 }
 
-/** In the failsafe schema, values are text, but for the key `!!merge <<`, which some tools write. */
+/** In the failsafe schema all values are strings, except the key `!!merge <<`, which some tools write. */
 const textOf = ({ value, source }: Scalar): string =>
   typeof value === 'string' ? value : (source ?? '');

@@ -34,7 +34,7 @@ const attributes: AttributesOf<Partial<ComposeBuild>> = {
   privileged: flag,
 };
 
-/** Text is the context. */
+/** A string is shorthand for the context. */
 export const build = mapped(
   eitherForm<Partial<ComposeBuild>>(
     (node) => node.kind === 'scalar' && !isNull(node),
@@ -42,7 +42,7 @@ export const build = mapped(
     structure(attributes),
   ),
   ({ context, dockerfile, ...rest }, _node, spot): ComposeBuild => ({
-    context: context ?? spot.surroundings.folder,
+    context: context ?? spot.scope.folder,
     ...(dockerfile === undefined && rest.dockerfile_inline !== undefined
       ? {}
       : { dockerfile: dockerfile ?? 'Dockerfile' }),

@@ -1,4 +1,4 @@
-/** Refuses projects whose parts contradict each other or refer to something that is not declared. */
+/** Rejects projects that contradict themselves or refer to something undeclared. */
 import { nearest } from '../../suggest.ts';
 import { changeAll, runAll } from '../problem.ts';
 import type { ComposeDeploy, ComposeProject, ComposeService } from '../model.ts';
@@ -14,7 +14,7 @@ export function checkProject(project: ComposeProject, refuse: Refuse): void {
     return [
       () => checkOrigin(project, service, refuseIn),
       () => checkReferences(project, service, refuseIn),
-      () => checkTwins(service, refuseIn),
+      () => checkEquivalents(service, refuseIn),
       () => checkReplicas(service, refuseIn),
       () => checkTargets(service, refuseIn),
     ];
@@ -34,7 +34,7 @@ function checkContainerNames({ services }: ComposeProject, refuse: Refuse): void
     if (other !== undefined)
       refuse(
         ['services', key, 'container_name'],
-        `service '${other}' has the name '${name}', too: choose another one`,
+        `container name '${name}' is already used by service '${other}': choose another one`,
       );
     owners.set(name, key);
   }
@@ -43,19 +43,19 @@ function checkContainerNames({ services }: ComposeProject, refuse: Refuse): void
 function checkOrigin(project: ComposeProject, service: ComposeService, refuse: Refuse): void {
   const { build, image, platform, provider } = service;
   if (build === undefined && image === undefined && provider === undefined)
-    refuse([], "the image is missing: add 'image' or 'build'");
+    refuse([], "no image specified: add 'image' or 'build'");
   if (build === undefined) return;
   if (build.dockerfile !== undefined && build.dockerfile_inline !== undefined)
-    refuse(['build'], 'dockerfile and dockerfile_inline exclude each other: remove one');
+    refuse(['build'], 'dockerfile and dockerfile_inline are mutually exclusive: remove one');
   if (platform !== undefined && build.platforms?.includes(platform) === false)
-    refuse(['build', 'platforms'], `the service runs on ${platform}, which is missing here`);
+    refuse(['build', 'platforms'], `must include the service's platform, ${platform}`);
   changeAll(Object.entries(build.additional_contexts ?? {}), ([name, context]) => {
     const other = sharedService(context);
     if (other === undefined) return;
     const path = ['build', 'additional_contexts', name];
     requireDeclared(project.services, 'service', other, path, refuse);
     if (project.services[other]?.build === undefined)
-      refuse(path, `the service '${other}' has no 'build'`);
+      refuse(path, `service '${other}' has no 'build'`);
   });
 }
 
@@ -70,11 +70,11 @@ function requireDeclared(
   const known = nearest(name, Object.keys(declared ?? {}));
   const advice =
     kind === 'volume' && name.includes('/')
-      ? `for a folder ${/^[./~]/.test(name) ? "use 'type: bind'" : `write './${name}'`}`
+      ? `for a directory ${/^[./~]/.test(name) ? "use 'type: bind'" : `write './${name}'`}`
       : known === undefined
         ? `declare it under '${kind}s'`
         : `do you mean '${known}'?`;
-  refuse(path, `there is no ${kind} '${name}': ${advice}`);
+  refuse(path, `undefined ${kind} '${name}': ${advice}`);
 }
 
 interface Reference {
@@ -107,8 +107,8 @@ function referencesOf(service: ComposeService): readonly Reference[] {
 
 function checkReferences(project: ComposeProject, service: ComposeService, refuse: Refuse): void {
   if (service.network_mode !== undefined && service.networks !== undefined)
-    refuse(['network_mode'], "excludes 'networks': remove one of them");
-  // What a service needs is also a dependency: the first one is what the user has written.
+    refuse(['network_mode'], "cannot be combined with 'networks': remove one of them");
+  // Implied dependencies also appear in `depends_on`. Keep the first reference, which is the one the user wrote.
   const references = new Map<string, Reference>();
   for (const one of referencesOf(service)) {
     const key = `${one.kind} ${one.name}`;
@@ -119,8 +119,8 @@ function checkReferences(project: ComposeProject, service: ComposeService, refus
   });
 }
 
-/** Attributes that say the same as one of `deploy`. */
-const twins: readonly (readonly [
+/** Attributes that duplicate a setting under `deploy`. */
+const equivalents: readonly (readonly [
   attribute: 'scale' | 'cpus' | 'mem_limit' | 'mem_reservation' | 'pids_limit',
   path: readonly string[],
   read: (deploy: ComposeDeploy) => unknown,
@@ -136,14 +136,14 @@ const twins: readonly (readonly [
   ['pids_limit', ['resources', 'limits', 'pids'], ({ resources }) => resources.limits?.pids],
 ];
 
-function checkTwins(service: ComposeService, refuse: Refuse): void {
+function checkEquivalents(service: ComposeService, refuse: Refuse): void {
   const { deploy } = service;
   if (deploy === undefined) return;
-  changeAll(twins, ([attribute, path, read]) => {
+  changeAll(equivalents, ([attribute, path, read]) => {
     const value = service[attribute];
     const other = read(deploy);
     if (value !== undefined && other !== undefined && value !== other)
-      refuse([attribute], `differs from deploy.${path.join('.')}: remove one of them`);
+      refuse([attribute], `conflicts with deploy.${path.join('.')}: remove one of them`);
   });
 }
 
@@ -161,5 +161,5 @@ function checkTargets({ tmpfs = [], volumes = [], develop }: ComposeService, ref
   });
   for (const { target, action } of develop?.watch ?? [])
     if (target === undefined && action.startsWith('sync'))
-      refuse(['develop', 'watch'], `'target' is missing for the action ${action}`);
+      refuse(['develop', 'watch'], `'target' is required for action ${action}`);
 }

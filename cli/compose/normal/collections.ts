@@ -1,4 +1,4 @@
-/** Forms of lists and of maps whose names users choose. Empty ones are left out. */
+/** Forms for lists, and for maps with user-chosen keys. Empty ones are omitted. */
 import type { ComposeNode, ListNode } from '../node.ts';
 import { changeAll } from '../problem.ts';
 import { isNull, sortedEntries } from './form.ts';
@@ -17,7 +17,7 @@ const itemsOf = (node: ComposeNode, spot: Spot): ListNode['items'] => {
 const unlessEmpty = <T>(items: readonly T[]): readonly T[] | undefined =>
   items.length === 0 ? undefined : items;
 
-/** Each item may stand for several values, or for none. */
+/** Each item may expand to several values, or to none. */
 export const flatList = <T>(form: Form<readonly T[]>): Form<readonly T[]> => ({
   ...form,
   read: (node, spot) =>
@@ -36,7 +36,7 @@ export const list = <T>(form: Form<T>): Form<readonly T[]> => ({
     ),
 });
 
-/** Without repeats. */
+/** Removes duplicates. */
 const distinct = (form: Form<readonly string[]>): Form<readonly string[]> => ({
   read: (node, spot) => {
     const items = form.read(node, spot);
@@ -44,9 +44,9 @@ const distinct = (form: Form<readonly string[]>): Form<readonly string[]> => ({
   },
 });
 export const texts = distinct(list(text));
-/** Numbers too. */
+/** Also accepts numbers. */
 export const words = distinct(list(word));
-/** A single text counts as a list of one. */
+/** A single string counts as a list of one. */
 export const textOrTexts: Form<readonly string[]> = {
   read: (node, spot) => {
     if (!isText(node)) return texts.read(node, spot);
@@ -57,14 +57,14 @@ export const textOrTexts: Form<readonly string[]> = {
 
 const keyPattern = /^[a-zA-Z0-9._-]+$/;
 
-/** A map from names that users choose, such as services. */
+/** A map with user-chosen keys, such as service names. */
 export const named = <T>(
   form: Form<T>,
   pattern: RegExp = keyPattern,
 ): Form<Readonly<Record<string, T>>> => ({
   ...(form.attributes === undefined ? {} : { attributes: form.attributes }),
   read: (node, spot) => {
-    if (node.kind !== 'map') throw spot.unexpected(node, 'names with attributes');
+    if (node.kind !== 'map') throw spot.unexpected(node, 'a map of names');
     const entries = changeAll(sortedEntries(node), ([name, value]) => {
       const place = spot.attribute(name);
       if (!pattern.test(name))
@@ -92,12 +92,12 @@ const pairs = (node: ComposeNode, spot: Spot): readonly (readonly [string, strin
       /^([^=]*)(?:=([^]*))?$/.exec(word.read(item, spot.item(at)) ?? '') ?? [];
     if (key === '') throw spot.item(at).problem(item, 'expected KEY=VALUE');
     if (/\s$/.test(key))
-      throw spot.item(at).problem(item, `remove the blank after '${key.trim()}'`);
+      throw spot.item(at).problem(item, `remove the space after '${key.trim()}'`);
     return [key, value ?? null];
   });
 };
 
-/** Of several entries with a name, the last counts. */
+/** If a key is repeated, the last entry wins. */
 export const sortedRecord = <T>(
   entries: readonly (readonly [string, T])[],
 ): Readonly<Record<string, T>> =>
@@ -108,23 +108,20 @@ const sortedMap = <T>(
 ): Readonly<Record<string, T>> | undefined =>
   entries.length === 0 ? undefined : sortedRecord(entries);
 
-/** A key without a value means an empty one. */
+/** A key without a value gets an empty string. */
 export const textMap: Form<TextMap> = {
   read: (node, spot) => sortedMap(pairs(node, spot).map(([key, value]) => [key, value ?? ''])),
 };
 
-/** A key without a value takes that of the project's environment. */
+/** A key without a value takes it from the project's environment. */
 export const variables: Form<Readonly<Record<string, string | null>>> = {
   read: (node, spot) =>
     sortedMap(
-      pairs(node, spot).map(([key, value]) => [
-        key,
-        value ?? spot.surroundings.env.get(key) ?? null,
-      ]),
+      pairs(node, spot).map(([key, value]) => [key, value ?? spot.scope.env.get(key) ?? null]),
     ),
 };
 
-/** Variables that are not set are left out. */
+/** Unset variables are omitted. */
 export const setVariables: Form<TextMap> = {
   read: (node, spot) =>
     sortedMap(

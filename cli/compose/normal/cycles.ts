@@ -9,7 +9,7 @@ export function refuseCycles(
   const needs = (name: string): string[] => Object.keys(services[name]?.depends_on ?? {});
   const done = new Set<string>();
   for (const first of Object.keys(services)) {
-    /** Each waits for the next one. Chains can be too long for recursion. */
+    /** Explicit stack, since chains can be too long for recursion. Each entry depends on the next one. */
     const chain = [{ name: first, left: needs(first) }];
     const waiting = new Set([first]);
     for (let last = chain.at(-1); last !== undefined; last = chain.at(-1)) {
@@ -21,7 +21,7 @@ export function refuseCycles(
       } else if (waiting.has(next)) {
         const names = chain.map(({ name }) => name);
         const cycle = [...names.slice(names.indexOf(next)), next].join(' → ');
-        refuse(['services', next, 'depends_on'], `services wait for each other: ${cycle}`);
+        refuse(['services', next, 'depends_on'], `dependency cycle detected: ${cycle}`);
       } else if (!done.has(next)) {
         chain.push({ name: next, left: needs(next) });
         waiting.add(next);

@@ -52,7 +52,7 @@ const reservations = structure<Omit<ComposeResource, 'pids'>>({
   ),
 });
 
-/** Compose takes the words of `restart`, too. */
+/** Compose also accepts the values of `restart` here. */
 const conditions = { no: 'none', always: 'any', 'unless-stopped': 'any' } as const;
 const condition = mapped(
   oneOf('none', 'on-failure', 'any', 'no', 'always', 'unless-stopped'),

@@ -1,4 +1,4 @@
-/** How an attribute of a Compose file is read into the normal form. The tables of attributes consist of these. */
+/** How a Compose attribute is read into the normal form. The attribute tables consist of these. */
 import { nearest } from '../../suggest.ts';
 import type { ComposeNode, MapNode, Place } from '../node.ts';
 import { changeAll, problemAt } from '../problem.ts';
@@ -6,12 +6,12 @@ import { UsageError } from '../../cli.ts';
 import type { Extensions } from '../model.ts';
 
 export interface Form<T> {
-  /** Returns undefined for a value that is the default: the normal form leaves it out. */
+  /** Returns undefined for a default value, which the normal form omits. */
   read(node: ComposeNode, spot: Spot): T | undefined;
-  /** Stands in the normal form if the attribute is absent. */
+  /** The value in the normal form if the attribute is absent. */
   readonly absent?: T;
   readonly isRequired?: boolean;
-  /** Those of the structure, or of each item. */
+  /** The attributes of the structure, or of each item. */
   readonly attributes?: Attributes;
 }
 
@@ -21,9 +21,9 @@ export type AttributesOf<T> = {
   readonly [Name in keyof T as Name extends keyof Extensions ? never : Name]-?: Form<T[Name]>;
 };
 
-/** The surroundings of a project that its values depend on. */
-export interface Surroundings {
-  /** The name of the project. */
+/** The project context that values depend on. */
+export interface ProjectScope {
+  /** The project name. */
   readonly project: string;
   /** Absolute. */
   readonly folder: string;
@@ -39,20 +39,20 @@ export class Spot {
   readonly path: string;
   /** The last part of the path. */
   readonly name: string;
-  readonly surroundings: Surroundings;
+  readonly scope: ProjectScope;
 
-  constructor(path: string, name: string, surroundings: Surroundings) {
+  constructor(path: string, name: string, scope: ProjectScope) {
     this.path = path;
     this.name = name;
-    this.surroundings = surroundings;
+    this.scope = scope;
   }
 
   attribute(name: string): Spot {
-    return new Spot(this.path === '' ? name : `${this.path}.${name}`, name, this.surroundings);
+    return new Spot(this.path === '' ? name : `${this.path}.${name}`, name, this.scope);
   }
 
   item(index: number): Spot {
-    return new Spot(`${this.path}[${index}]`, `${index}`, this.surroundings);
+    return new Spot(`${this.path}[${index}]`, `${index}`, this.scope);
   }
 
   problem(node: ComposeNode, cause: string): UsageError {
@@ -64,7 +64,7 @@ export class Spot {
   }
 
   warn(node: ComposeNode, message: string): void {
-    this.surroundings.warn(`${this.path}: ${message}`, node.at);
+    this.scope.warn(`${this.path}: ${message}`, node.at);
   }
 }
 
@@ -72,10 +72,10 @@ export const mismatch = (node: ComposeNode, expected: string): string =>
   `expected ${expected}, not ${kindOf(node)}`;
 
 function kindOf(node: ComposeNode): string {
-  if (node.kind !== 'scalar') return node.kind === 'list' ? 'a list' : 'attributes';
+  if (node.kind !== 'scalar') return node.kind === 'list' ? 'a list' : 'a map';
   if (node.value === null) return 'nothing';
-  if (node.text === '') return 'empty text';
-  return typeof node.value === 'string' ? 'text' : `the ${typeof node.value} ${node.text}`;
+  if (node.text === '') return 'an empty string';
+  return typeof node.value === 'string' ? 'a string' : `the ${typeof node.value} ${node.text}`;
 }
 
 export const isNull = (node: ComposeNode): boolean => node.kind === 'scalar' && node.value === null;
@@ -85,12 +85,12 @@ export function structure<T>(attributes: AttributesOf<T>): Form<T> {
   return {
     attributes: forms,
     read: (node, spot) => {
-      if (node.kind !== 'map') throw spot.unexpected(node, 'attributes');
+      if (node.kind !== 'map') throw spot.unexpected(node, 'a map');
       const unknown = unknownIn(node, forms, spot);
       const values = changeAll([...Object.entries(forms), ...unknown], (given) => {
         if (given instanceof UsageError) throw given;
         const [name, form] = given;
-        // What is missing may be there under a wrong name.
+        // A missing attribute may just be misspelled.
         const isRequired = form.isRequired === true && unknown.length === 0;
         return [name, valueOf(name, { ...form, isRequired }, node, spot)] as const;
       });
@@ -103,7 +103,7 @@ const withoutAbsent = (
   entries: readonly (readonly [string, unknown])[],
 ): readonly (readonly [string, unknown])[] => entries.filter(([, value]) => value !== undefined);
 
-/** After changes to a value of a structure: its attributes in the order of the table. */
+/** Restores the table's attribute order after a structure's value has been changed. */
 export function inOrder<T extends object>(
   { attributes = {} }: Pick<Form<unknown>, 'attributes'>,
   value: T,
@@ -127,7 +127,7 @@ function unknownIn(node: MapNode, attributes: Attributes, spot: Spot): readonly 
   return [...node.entries].flatMap(([name, value]) => {
     if (Object.hasOwn(attributes, name) || name.startsWith('x-')) return [];
     const known = nearest(name, Object.keys(attributes));
-    // Files of the first version, and wrong indentation.
+    // Catches version 1 files and wrong indentation.
     const isService = spot.path === '' && value.kind === 'map' && value.entries.has('image');
     const advice = isService
       ? ": a service belongs under 'services'"
@@ -143,7 +143,7 @@ const extensionsOf = (node: MapNode): readonly (readonly [string, unknown])[] =>
     .filter(([name]) => name.startsWith('x-'))
     .map(([name, value]) => [name, plainValueOf(value)]);
 
-/** Names that users choose are sorted in the normal form. */
+/** User-chosen keys are sorted in the normal form. */
 export const sortedEntries = (node: MapNode): readonly (readonly [string, ComposeNode])[] =>
   [...node.entries].toSorted(([a], [b]) => (a < b ? -1 : 1));
 
@@ -170,29 +170,29 @@ export const mapped = <A, B>(
   },
 });
 
-/** A part that others refer to: if it has mistakes, `substitute` stands for it until the whole project is refused. */
+/** A part that others refer to. If it is invalid, `substitute` stands in for it until the whole project is rejected. */
 export const part = <T>(form: Form<T>, substitute: T): Form<T> => ({
   ...form,
   read: (node, spot) => {
     try {
       return form.read(node, spot);
     } catch (error) {
-      spot.surroundings.note(error);
+      spot.scope.note(error);
       return substitute;
     }
   },
 });
 
-/** For attributes whose name alone has a meaning. */
+/** For attributes that are meaningful even without a value. */
 export const orNothing = <T>(form: Form<T>, nothing: T): Form<T> => ({
   ...form,
   read: (node, spot) => (isNull(node) ? nothing : form.read(node, spot)),
 });
 
-/** Read by other parts: the normal form does without it. */
+/** Handled elsewhere, and omitted from the normal form. */
 export const consumed: Form<undefined> = { read: () => undefined };
 
-/** For values that users may write in the short form `isShort` as well as in the long one. */
+/** For values with both a short form, detected by `isShort`, and a long form. */
 export const eitherForm = <T>(
   isShort: (node: ComposeNode) => boolean,
   short: Form<T>,

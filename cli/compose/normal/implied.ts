@@ -1,4 +1,4 @@
-/** What attributes of a service imply about others. */
+/** Settings that a service's attributes imply. */
 import type {
   ComposeDependency,
   ComposeHook,
@@ -37,7 +37,7 @@ export function withImplied(service: ServiceDraft): ServiceDraft {
 interface Need {
   readonly attribute: string;
   readonly name: string;
-  /** With the other service, this one restarts, too. */
+  /** Whether this service restarts when the other one does. */
   readonly restart: boolean;
 }
 

@@ -7,7 +7,7 @@ import type { ComposeNetwork, ComposeProject, ComposeService } from '../model.ts
 import { checkProject } from './check.ts';
 import { sortedRecord } from './collections.ts';
 import { Spot, inOrder } from './form.ts';
-import type { Surroundings } from './form.ts';
+import type { ProjectScope } from './form.ts';
 import { project as projectForm } from './project-attributes.ts';
 import type { ProjectDraft } from './project-attributes.ts';
 import { refusalIn } from './refusal.ts';
@@ -18,10 +18,10 @@ export async function normalise(
   { name, folder, root, env }: LoadedProject,
   { files, warn }: Pick<FileReader, 'files' | 'warn'>,
 ): Promise<ComposeProject> {
-  const mistakes: UsageError[] = [];
+  const errors: UsageError[] = [];
   const note = (error: unknown): void => {
     if (!(error instanceof UsageError)) throw error;
-    mistakes.push(error);
+    errors.push(error);
   };
   const draft = readDraft(root, { project: name, folder, env, warn, note });
   const refuse = refusalIn(root);
@@ -46,16 +46,16 @@ export async function normalise(
   } catch (error) {
     note(error);
   }
-  if (mistakes.length > 0) throw together(mistakes);
+  if (errors.length > 0) throw together(errors);
   return project;
 }
 
-function readDraft(root: MapNode, surroundings: Surroundings): ProjectDraft {
+function readDraft(root: MapNode, scope: ProjectScope): ProjectDraft {
   try {
-    const draft = projectForm.read(root, new Spot('', '', surroundings));
+    const draft = projectForm.read(root, new Spot('', '', scope));
     if (draft !== undefined) return draft;
   } catch (error) {
-    surroundings.note(error);
+    scope.note(error);
   }
   return { services: {} };
 }

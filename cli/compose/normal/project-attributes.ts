@@ -1,4 +1,4 @@
-/** The table of attributes at the top of a Compose file. */
+/** The table of top-level attributes of a Compose file. */
 import type {
   ComposeConfig,
   ComposeIpam,
@@ -37,10 +37,10 @@ export interface ProjectDraft extends Omit<ComposeProject, 'name' | 'services'> 
 
 const warnOf = (spot: Spot, node: ComposeNode, message: string): void => spot.warn(node, message);
 
-/** Something that services use. It exists already if `external` is true. */
+/** A resource that services use. It already exists if `external` is true. */
 const resource = <T extends { readonly name: string; readonly external?: boolean }>(
   attributes: AttributesOf<T>,
-  onUseless: (spot: Spot, node: ComposeNode, message: string) => void = warnOf,
+  onIgnored: (spot: Spot, node: ComposeNode, message: string) => void = warnOf,
 ): Form<T> => {
   const form = structure(attributes);
   return mapped(
@@ -51,9 +51,9 @@ const resource = <T extends { readonly name: string; readonly external?: boolean
         .filter(([name, one]) => !/^(?:name|external|x-.*)$/.test(name) && !isEmptyMap(one))
         .map(([name]) => name);
       if (value.external === true && rest.length > 0)
-        onUseless(spot, node, `${rest.join(', ')} has no effect beside 'external'`);
-      // Files need not give the name that the normal form has.
-      const prefix = value.external === true ? '' : `${spot.surroundings.project}_`;
+        onIgnored(spot, node, `${rest.join(', ')} has no effect with 'external'`);
+      // `name` is optional in files, but always set in the normal form.
+      const prefix = value.external === true ? '' : `${spot.scope.project}_`;
       return inOrder(form, { ...value, name: value.name ?? `${prefix}${spot.name}` });
     },
   );
@@ -74,7 +74,7 @@ function withPlainExternal(node: ComposeNode, spot: Spot): ComposeNode {
     ) ?? {};
   const given = node.entries.get('name');
   if (given?.kind === 'scalar' && name !== undefined && given.text !== name)
-    throw spot.problem(external, `the name is '${name}' here, but '${given.text}' in 'name'`);
+    throw spot.problem(external, `external.name '${name}' conflicts with name '${given.text}'`);
   const entries = new Map(node.entries);
   entries.set('external', { kind: 'scalar', value: true, text: 'true', at: external.at });
   if (name !== undefined)
@@ -133,7 +133,7 @@ const config = resource<ComposeConfig>({
   template_driver: text,
 });
 
-/** Its content has one source, unless a driver provides it or it is external. */
+/** The content must have exactly one source, unless a driver provides it or it is external. */
 const withOneSource = <T extends ComposeSecret | ComposeConfig>(
   form: Form<T>,
   ...sources: readonly string[]
@@ -141,9 +141,9 @@ const withOneSource = <T extends ComposeSecret | ComposeConfig>(
   mapped(form, (value, node, spot) => {
     const given = sources.filter((name) => Object.hasOwn(value, name));
     if (given.length > 1)
-      throw spot.problem(node, `${given.join(' and ')} exclude each other: use one`);
+      throw spot.problem(node, `${given.join(' and ')} are mutually exclusive: use one`);
     if (given.length === 0 && value.external !== true && !('driver' in value))
-      throw spot.problem(node, `the content is missing: use ${sources.join(', ')} or external`);
+      throw spot.problem(node, `no content specified: use ${sources.join(', ')} or external`);
     return value;
   });
 

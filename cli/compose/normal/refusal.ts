@@ -1,8 +1,8 @@
-/** Errors about attributes of a project, with the place where they were written. */
+/** Errors about a project's attributes, with their source location. */
 import type { ComposeNode, MapNode } from '../node.ts';
 import { problemAt } from '../problem.ts';
 
-/** Throws. The path leads to an attribute, or to the name in a list that is wrong. */
+/** Throws. The path points to an attribute, or to the offending name in a list. */
 export type Refuse = (path: readonly string[], cause: string) => never;
 
 export const refusalIn =
@@ -18,7 +18,7 @@ interface Found {
   readonly written: string;
 }
 
-/** The last part of the path that the files contain: others follow from it. */
+/** The deepest part of the path that is written in the files; the rest is implied. */
 function find(root: MapNode, path: readonly string[]): Found {
   let found: Found = { node: root, written: '' };
   for (const name of path) {

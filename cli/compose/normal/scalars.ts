@@ -1,4 +1,4 @@
-/** Forms of single values. Text that consists of digits counts as a number: variables always give text. */
+/** Forms for scalars. Numeric strings count as numbers, since variables always expand to strings. */
 import { UsageError } from '../../cli.ts';
 import type { ScalarNode } from '../node.ts';
 import { parsedAt } from '../problem.ts';
@@ -9,7 +9,7 @@ import { nearest } from '../../suggest.ts';
 import { mapped, mismatch } from './form.ts';
 import type { Form, Spot } from './form.ts';
 
-/** `parse` throws usage errors without a place. */
+/** `parse` throws usage errors without a location. */
 function scalar<T>(
   expected: string,
   parse: (node: ScalarNode, spot: Spot) => T | undefined,
@@ -30,14 +30,14 @@ const unlessDefault = <T>(form: Form<T>, standard: T): Form<T> => ({
   },
 });
 
-export const anyText = scalar<string>('text', ({ text, value }) => {
+export const anyText = scalar<string>('a string', ({ text, value }) => {
   if (typeof value === 'string') return value;
-  throw new UsageError(`expected text: write "${text}" in quotes`);
+  throw new UsageError(`expected a string: write "${text}" in quotes`);
 });
 export const text = unlessDefault(anyText, '');
 
-/** Also numbers and booleans, as written: the field can only mean text. */
-export const word = scalar<string>('text', ({ text }) => text);
+/** Also accepts numbers and booleans, as written: the field can only be a string. */
+export const word = scalar<string>('a string', ({ text }) => text);
 
 export function oneOf<T extends string>(...choices: readonly T[]): Form<T> {
   return scalar<T>(`one of ${choices.join(', ')}`, ({ text }) => {
@@ -49,29 +49,29 @@ export function oneOf<T extends string>(...choices: readonly T[]): Form<T> {
   });
 }
 
-/** Text that must match `pattern`; `advice` says how to write it. */
+/** A string that must match `pattern`; `advice` says how to write it. */
 export const textLike = (pattern: RegExp, advice: string): Form<string> =>
-  scalar('text', ({ text }) => {
+  scalar('a string', ({ text }) => {
     if (text === '' || pattern.test(text)) return text || undefined;
     throw new UsageError(`'${text}' is not valid: ${advice}`);
   });
 
-const spokenTruth = ['y', 'yes', 'on'];
-const spokenFalsity = ['n', 'no', 'off'];
+const trueWords = ['y', 'yes', 'on'];
+const falseWords = ['n', 'no', 'off'];
 
-/** Not left out if false. */
+/** Kept even if false. */
 export const choice = scalar<boolean>('true or false', (node, spot) => {
   const text = node.text.toLowerCase();
   if (text === 'true' || text === 'false') return text === 'true';
-  if (!spokenTruth.includes(text) && !spokenFalsity.includes(text))
+  if (!trueWords.includes(text) && !falseWords.includes(text))
     throw new UsageError(mismatch(node, 'true or false'));
-  const value = spokenTruth.includes(text);
+  const value = trueWords.includes(text);
   spot.warn(node, `'${node.text}' is read as ${value}: write ${value}`);
   return value;
 });
 export const flag = unlessDefault(choice, false);
 /** True unless turned off. */
-export const consent = unlessDefault(choice, true);
+export const defaultTrueFlag = unlessDefault(choice, true);
 
 export const decimalOrZero = scalar<number>('a number', (node) => {
   const value = typeof node.value === 'string' ? Number(node.text.trim() || NaN) : node.value;
@@ -80,7 +80,7 @@ export const decimalOrZero = scalar<number>('a number', (node) => {
 });
 export const decimal = unlessDefault(decimalOrZero, 0);
 
-/** Not left out if zero. */
+/** Kept even if zero. */
 export function wholeOrZero(min: number, max: number = Number.MAX_SAFE_INTEGER): Form<number> {
   return {
     read: (node, spot) => {
@@ -89,7 +89,7 @@ export function wholeOrZero(min: number, max: number = Number.MAX_SAFE_INTEGER):
         return value;
       const least = min === Number.MIN_SAFE_INTEGER ? '' : ` of at least ${min}`;
       const range = max === Number.MAX_SAFE_INTEGER ? least : ` from ${min} to ${max}`;
-      throw spot.problem(node, `expected a whole number${range}, not ${value}`);
+      throw spot.problem(node, `expected an integer${range}, not ${value}`);
     },
   };
 }

@@ -1,4 +1,4 @@
-/** The table of attributes of a service. */
+/** The table of service attributes. */
 import type {
   ComposeBlkio,
   ComposeDependency,
@@ -40,7 +40,7 @@ import {
   bytes,
   bytesOrZero,
   choice,
-  consent,
+  defaultTrueFlag,
   decimal,
   durationOrZero,
   flag,
@@ -89,7 +89,7 @@ const hook = structure<Omit<ComposeHook, 'image' | 'per_replica'>>({
   working_dir: text,
   environment: variables,
 });
-/** Runs in a container of its own. */
+/** Runs in its own container. */
 export const initContainer = structure<ComposeHook>({
   command,
   image: text,
@@ -188,7 +188,7 @@ const envFiles = eitherForm<readonly EnvFile[]>(
     eitherForm<EnvFile>(
       isScalar,
       bareEnvFile,
-      structure<EnvFile>({ path: required(text), required: consent, format: oneOf('raw') }),
+      structure<EnvFile>({ path: required(text), required: defaultTrueFlag, format: oneOf('raw') }),
     ),
   ),
 );
@@ -201,7 +201,7 @@ const labelFiles = eitherForm<readonly string[]>(
 const pullPolicy = mapped(
   textLike(
     /^(?:always|never|missing|if_not_present|build|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/,
-    'use always, never, missing, build, daily, weekly, or a time as in every_12h',
+    'use always, never, missing, build, daily, weekly, or an interval such as every_12h',
   ),
   (policy) => (policy === 'if_not_present' ? 'missing' : policy),
 );

@@ -1,4 +1,4 @@
-/** Reads what `env_file` and `label_file` of services name into `environment` and `labels`. */
+/** Reads a service's `env_file` and `label_file` into `environment` and `labels`. */
 import type { ProjectFiles } from '../load/load-project.ts';
 import type { ComposeService } from '../model.ts';
 import type { Place } from '../node.ts';
@@ -12,12 +12,12 @@ import type { EnvFile, ServiceDraft } from './service-attributes.ts';
 
 export interface FileReader {
   readonly files: ProjectFiles;
-  /** Of the project. */
+  /** The project's variables. */
   readonly env: ReadonlyMap<string, string>;
   readonly warn: (message: string, at: Place) => void;
 }
 
-/** The service's own values have priority over those of files, and later files over earlier ones. */
+/** The service's own values take precedence over files, and later files over earlier ones. */
 export async function withFiles(
   { env_file: envFiles = [], label_file: labelFiles = [], ...rest }: ServiceDraft,
   reader: FileReader,

@@ -21,7 +21,7 @@ import { eitherForm, isNull, mapped, required, structure, withDefault } from './
 import type { Form, Spot } from './form.ts';
 import {
   bytes,
-  consent,
+  defaultTrueFlag,
   flag,
   mode,
   modeNumber,
@@ -35,11 +35,11 @@ import {
 
 const isScalar = (node: ComposeNode): boolean => node.kind === 'scalar' && !isNull(node);
 
-/** A short form, which a parser of `cli/compose/syntax` understands. */
+/** A short form, read by a parser from `cli/compose/syntax`. */
 const short = <T>(parse: (text: string, spot: Spot, node: ComposeNode) => T): Form<T> =>
   mapped(word, (text, node, spot) => parsedAt(node.at, spot.path, () => parse(text, spot, node)));
 
-/** Words for a program: text is split without a shell. An empty command is one, too. */
+/** A program's arguments. A string is split without a shell; an empty command is kept. */
 export const command: Form<readonly string[] | null> = {
   absent: null,
   read: (node, spot) => {
@@ -77,12 +77,12 @@ const port = structure<ComposePort>({
     throw spot.problem(node, `'${address}' is not an IP address`);
   }),
   target: required(whole(1, 65_535)),
-  published: textLike(/^\d+(?:-\d+)?$/, 'use a port, or a range as in 80-90'),
+  published: textLike(/^\d+(?:-\d+)?$/, 'use a port, or a range such as 80-90'),
   protocol: withDefault(oneOf('tcp', 'udp', 'sctp'), 'tcp'),
   app_protocol: text,
 });
 
-/** Several for a range. */
+/** A range expands to several ports. */
 export const ports = eitherForm<readonly ComposePort[]>(
   isScalar,
   short((given) =>
@@ -106,7 +106,7 @@ const longMount = structure<ComposeMount>({
   bind: structure({
     selinux: oneOf('z', 'Z'),
     propagation: oneOf('rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave'),
-    create_host_path: consent,
+    create_host_path: defaultTrueFlag,
     recursive: oneOf('enabled', 'disabled', 'writable', 'readonly'),
   }),
   volume: structure({ labels: textMap, nocopy: flag, subpath: text }),
@@ -198,7 +198,7 @@ const deviceRequest = (capabilities: Form<readonly string[]>): Form<ComposeDevic
       if (request.device_ids === undefined)
         return { ...request, count: request.count ?? allDevices };
       if (request.count === undefined) return request;
-      throw spot.problem(node, "'count' and 'device_ids' exclude each other: remove one");
+      throw spot.problem(node, "'count' and 'device_ids' are mutually exclusive: remove one");
     },
   );
 export const deviceRequests = list(deviceRequest(required(texts)));
@@ -214,7 +214,7 @@ const hostEntries = (given: string): readonly string[] => {
   return [address, ...others.map(parseHostAddress)].map((ip) => `${name}=${ip}`);
 };
 
-/** Several addresses of one name may be a list. */
+/** A name with several addresses may give them as a list. */
 const addressesOf = (node: ComposeNode, spot: Spot): readonly string[] =>
   (node.kind === 'list' ? words : mapped(word, (address) => [address])).read(node, spot) ?? [];
 

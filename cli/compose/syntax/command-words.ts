@@ -1,18 +1,18 @@
-/** Splits a `command` or `entrypoint` that is given as text. No shell is involved. */
+/** Splits a `command` or `entrypoint` that is given as a string. No shell is involved. */
 import { UsageError } from '../../cli.ts';
 
 export interface CommandWords {
   readonly words: readonly string[];
   /**
-   * The text from the first unquoted `;`, `&`, `|`, `<` or `>` on, which Compose drops. It needs a shell: worth a warning.
-   * Empty if there is none.
+   * Everything from the first unquoted `;`, `&`, `|`, `<` or `>`, which Compose drops. It would need a shell, so
+   * callers warn about it. Empty if there is none.
    */
   readonly dropped: string;
 }
 
 const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 
-/** Throws a usage error without a place. */
+/** Throws a usage error without a location. */
 export function splitCommand(text: string): CommandWords {
   const words: string[] = [];
   let word: string | undefined;
@@ -26,7 +26,7 @@ export function splitCommand(text: string): CommandWords {
     const isVerbatim = end === '`' || end === ')';
     if (letter === '\\' && end !== "'") {
       const next = text[++at];
-      if (next === undefined) throw new UsageError(`'${text}': nothing follows the last backslash`);
+      if (next === undefined) throw new UsageError(`'${text}': trailing backslash`);
       add(isVerbatim ? `\\${next}` : (escapes[next] ?? next));
     } else if (end !== '') {
       if (letter !== end || isVerbatim) add(letter);
@@ -43,7 +43,7 @@ export function splitCommand(text: string): CommandWords {
     } else if (letter === '(' || letter === ')')
       throw new UsageError(`'${text}': '${letter}' needs quotes, or a shell: ["sh", "-c", "..."]`);
     else if (';&|<>'.includes(letter)) {
-      // The number of a redirected stream, as in 2>file.
+      // The file descriptor of a redirection, as in 2>file.
       const isStream = letter === '>' && /^\d+$/.test(word ?? '');
       const start = isStream ? at - (word ?? '').length : at;
       if (isStream) word = undefined;
@@ -53,6 +53,6 @@ export function splitCommand(text: string): CommandWords {
       word = undefined;
     } else add(letter);
   }
-  if (end !== '') throw new UsageError(`'${text}': the closing ${end} is missing`);
+  if (end !== '') throw new UsageError(`'${text}': missing closing ${end}`);
   return { words: word === undefined ? words : [...words, word], dropped: '' };
 }

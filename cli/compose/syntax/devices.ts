@@ -4,7 +4,7 @@ import { UsageError } from '../../cli.ts';
 export interface DeviceForm {
   readonly source: string;
   readonly target: string;
-  /** Of `r`, `w` and `m`. */
+  /** A combination of `r`, `w` and `m`. */
   readonly permissions: string;
 }
 
@@ -13,7 +13,7 @@ const cdiName = /^[a-zA-Z0-9][\w.-]*\/[a-zA-Z0-9][\w.-]*=[\w.:-]+$/;
 
 export const isCdiDevice = (text: string): boolean => cdiName.test(text);
 
-/** Throws a usage error without a place. */
+/** Throws a usage error without a location. */
 export function parseDevice(text: string): DeviceForm {
   const fail = (cause: string): UsageError => new UsageError(`'${text}': ${cause}`);
   if (isCdiDevice(text)) return { source: text, target: text, permissions: 'rwm' };
@@ -22,8 +22,8 @@ export function parseDevice(text: string): DeviceForm {
   const target = isSecondPermissions ? source : (second ?? source);
   const permissions = (isSecondPermissions ? second : third) ?? 'rwm';
   if (source === '' || target === '' || rest.length > 0)
-    throw fail('use SOURCE:TARGET:PERMISSIONS, as in /dev/ttyUSB0:/dev/ttyUSB0:rw');
+    throw fail('use SOURCE:TARGET:PERMISSIONS, e.g. /dev/ttyUSB0:/dev/ttyUSB0:rw');
   if (!/^[rwm]{1,3}$/.test(permissions))
-    throw fail(`unknown permissions '${permissions}': use letters of rwm`);
+    throw fail(`unknown permissions '${permissions}': use a combination of r, w and m`);
   return { source, target, permissions };
 }

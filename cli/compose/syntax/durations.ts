@@ -16,24 +16,24 @@ const unitNs: Readonly<Record<string, number>> = {
 
 const whole = /^(?:\d+(?:\.\d*)?(?:ns|[uµμ]s|ms|s|m|h|d|w))+$/;
 
-/** Milliseconds, with fractions for shorter units. Throws a usage error without a place. */
+/** Milliseconds, with fractions for shorter units. Throws a usage error without a location. */
 export function parseDuration(text: string): number {
   if (text === '0') return 0;
   if (!whole.test(text))
     throw new UsageError(
       /^\d+$/.test(text)
         ? `'${text}' has no unit: use ${text}s for seconds`
-        : `'${text}' is not a duration: use one like 10s, 1m30s or 500ms`,
+        : `'${text}' is not a duration: use e.g. 10s, 1m30s or 500ms`,
     );
   let ns = 0;
   for (const [, count = '', unit = ''] of text.matchAll(/(\d+(?:\.\d*)?)([a-zµμ]+)/g))
     ns += Number(count) * (unitNs[unit] ?? 0);
-  // Two centuries: more does not fit into the duration of other tools.
+  // About 292 years: longer durations overflow the 64-bit nanoseconds that other tools use.
   if (ns > 2 ** 63) throw new UsageError(`'${text}' is too long`);
   return Math.round(ns) / 1e6;
 }
 
-/** As Go prints it, and so `docker compose config`: `1h0m0s`, `1m30s`, `1.5s`, `500ms`. */
+/** As Go, and therefore `docker compose config`, prints it: `1h0m0s`, `1m30s`, `1.5s`, `500ms`. */
 export function formatDuration(ms: number): string {
   if (ms === 0) return '0s';
   if (ms < 1e-3) return `${Math.round(ms * 1e6)}ns`;

@@ -1,4 +1,4 @@
-/** Files with variables: `.env`, and those that `env_file` names. */
+/** Environment files: `.env`, and the files in `env_file`. */
 import { problemAt } from '../problem.ts';
 import type { Place } from '../node.ts';
 import { UsageError } from '../../cli.ts';
@@ -13,7 +13,7 @@ export interface EnvFile {
 }
 
 export interface EnvFileReader {
-  /** Variables of the surroundings: they have priority over earlier lines of the file. */
+  /** Variables from the environment, which take precedence over earlier lines of the file. */
   value(name: string): string | undefined;
   warn(message: string, at: Place): void;
 }
@@ -21,8 +21,8 @@ export interface EnvFileReader {
 type Variables = ReadonlyMap<string, string>;
 
 /**
- * Variables by name: those of the file over those of `earlier` files. One without `=` takes its value from the
- * surroundings, or stays as it is.
+ * Returns the file's variables merged over those from `earlier` files. A name without `=` takes its value from the
+ * environment, or is left unchanged.
  */
 export const parseEnvFile = (
   file: EnvFile,
@@ -55,10 +55,10 @@ const nameOrMore = /(?:export[^\S\n]+)?([^=:\n]*)([=:]?)[^\S\n]*/y;
 const validName = /^[\p{L}\p{N}_.[\]-]+$/u;
 const doubleQuoted = /"((?:[^"\\]+|\\[^])*)"/y;
 const singleQuoted = /'((?:[^'\\]+|\\[^])*)'/y;
-/** With a comment, which follows a blank: `COLOR=#f00` is a value. */
+/** Includes a trailing comment, which must follow whitespace: `COLOR=#f00` is a value. */
 const unquoted = /((?:[^#\n]+|(?<!\s)#)*)[^\n]*/y;
 
-/** The length of all values: each line can repeat the one before. */
+/** Limits the total length of expanded values, since each line can double the previous one. */
 const lengthMax = 4 << 20;
 
 class Parser {
@@ -93,7 +93,7 @@ class Parser {
     return { file: this.#file.name, line: this.#line, column: this.#at === 0 ? 1 : column };
   }
 
-  /** Advances behind the match. */
+  /** Advances past the match. */
   #take(pattern: RegExp): RegExpExecArray | undefined {
     pattern.lastIndex = this.#at;
     const match = pattern.exec(this.#file.text) ?? undefined;
@@ -109,7 +109,7 @@ class Parser {
       return this.#expanded(name, value.trim(), place);
     }
     const quoted = this.#take(quote === '"' ? doubleQuoted : singleQuoted)?.[1];
-    if (quoted === undefined) throw problemAt(place, name, `the closing ${quote} is missing`);
+    if (quoted === undefined) throw problemAt(place, name, `missing closing ${quote}`);
     return quote === '"'
       ? this.#expanded(name, unescaped(quoted), place)
       : quoted.replaceAll("\\'", "'");
@@ -121,11 +121,12 @@ class Parser {
         value: (other) => {
           const found = this.#reader.value(other) ?? this.#variables.get(other);
           this.#lengthLeft -= found?.length ?? 0;
-          if (this.#lengthLeft < 0) throw new UsageError('the values of this file are too long');
+          if (this.#lengthLeft < 0)
+            throw new UsageError('the expanded values in this file are too long');
           return found;
         },
         onUnset: (other) =>
-          this.#reader.warn(`variable ${other} is not set: it counts as empty`, place),
+          this.#reader.warn(`variable ${other} is not set: defaulting to an empty string`, place),
       });
     } catch (error) {
       throw error instanceof UsageError ? problemAt(place, name, error.message) : error;
@@ -134,9 +135,9 @@ class Parser {
 }
 
 function nameProblem(name: string): string {
-  if (name === '') return 'the name of the variable is missing: use NAME=VALUE';
+  if (name === '') return 'missing variable name: use NAME=VALUE';
   const shown = name.length > 40 ? `${name.slice(0, 40)}...` : name;
-  return `'${shown}' is not a variable name: use NAME=VALUE, and quotes for values of several lines`;
+  return `'${shown}' is not a variable name: use NAME=VALUE, and quote multi-line values`;
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -149,7 +150,7 @@ const escapes: Readonly<Record<string, string>> = {
   v: '\v',
   '\\': '\\',
   '"': '"',
-  // For the replacement of variables, which follows.
+  // Stays escaped for the interpolation that follows.
   $: '$$',
 };
 

@@ -8,10 +8,10 @@ export interface ExtraHost {
   readonly address: string;
 }
 
-/** Throws a usage error without a place. */
+/** Throws a usage error without a location. */
 export function parseExtraHost(text: string): ExtraHost {
   const at = text.includes('=') ? text.indexOf('=') : text.indexOf(':');
-  if (at < 1) throw new UsageError(`'${text}': use NAME=ADDRESS, as in db=10.0.0.5`);
+  if (at < 1) throw new UsageError(`'${text}': use NAME=ADDRESS, e.g. db=10.0.0.5`);
   return { name: text.slice(0, at).trim(), address: parseHostAddress(text.slice(at + 1).trim()) };
 }
 

@@ -1,13 +1,13 @@
-/** File modes: numbers, or text in octal such as "0440". */
+/** File modes: numbers, or octal strings such as "0440". */
 import { UsageError } from '../../cli.ts';
 
 const modeMax = 0o7777;
 
-/** Throws a usage error without a place. */
+/** Throws a usage error without a location. */
 export function parseFileMode(value: number | string): number {
   const mode = typeof value === 'number' ? value : octal(value);
   if (Number.isInteger(mode) && mode >= 0 && mode <= modeMax) return mode;
-  throw new UsageError(`'${value}' is not a file mode: use an octal one like 0440`);
+  throw new UsageError(`'${value}' is not a file mode: use an octal number, e.g. 0440`);
 }
 
 const octal = (text: string): number =>

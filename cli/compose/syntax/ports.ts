@@ -6,7 +6,7 @@ export type PortProtocol = 'tcp' | 'udp' | 'sctp';
 
 export interface PortForm {
   readonly target: number;
-  /** A port, or a range "8000-8010" of which one free port is used. Undefined for any free port. */
+  /** A port, or a range "8000-8010" from which one free port is used. Undefined for any free port. */
   readonly published: string | undefined;
   readonly hostIp: string | undefined;
   readonly protocol: PortProtocol;
@@ -15,7 +15,7 @@ export interface PortForm {
 const portMax = 65_535;
 const protocols: readonly string[] = ['tcp', 'udp', 'sctp'];
 
-/** One port for each target of a range. Throws a usage error without a place. */
+/** Returns one entry per target port in a range. Throws a usage error without a location. */
 export function parsePorts(text: string): readonly PortForm[] {
   const fail = (cause: string): UsageError => new UsageError(`'${text}': ${cause}`);
   const range = (ports: string): readonly [first: number, last: number] => {
@@ -30,7 +30,7 @@ export function parsePorts(text: string): readonly PortForm[] {
   const [targets = '', protocol = 'tcp', ...rest] = (parts.pop() ?? '').split('/');
   const published = parts.pop() ?? '';
   const hostIp = parts.join(':').replace(/^\[(.*)\]$/, '$1');
-  if (targets === '') throw fail('the port of the container is missing: use PUBLISHED:TARGET');
+  if (targets === '') throw fail('missing container port: use PUBLISHED:TARGET');
   if (!protocols.includes(protocol.toLowerCase()) || rest.length > 0)
     throw fail(`unknown protocol '${[protocol, ...rest].join('/')}': use tcp, udp or sctp`);
   if (hostIp !== '' && parseIpAddress(hostIp) === undefined)

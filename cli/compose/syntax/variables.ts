@@ -21,7 +21,7 @@ const depthMax = 50;
 const reference = /\$(?:\$|([A-Za-z_]\w*)|\{)|[{}]/g;
 const braced = /([A-Za-z_]\w*)(?:(:?[-+?])|(?=\}))/y;
 
-/** Throws a usage error without a place. */
+/** Throws a usage error without a location. */
 export function substitute(text: string, variables: Variables): string {
   if (!text.includes('$')) return text;
   return evaluate(new Parser(text).parts(0), variables);
@@ -43,7 +43,7 @@ class Parser {
       reference.lastIndex = this.#at;
       const match = reference.exec(this.#text);
       if (match === null) {
-        if (depth > 0) throw this.#invalid('the closing } is missing');
+        if (depth > 0) throw this.#invalid('missing closing }');
         parts.push(this.#text.slice(this.#at));
         return parts;
       }
@@ -65,7 +65,8 @@ class Parser {
     if (depth >= depthMax) throw this.#invalid('too many nested variables');
     braced.lastIndex = this.#at;
     const match = braced.exec(this.#text);
-    if (match === null) throw this.#invalid('the name of a variable has letters, digits and _');
+    if (match === null)
+      throw this.#invalid('a variable name may contain only letters, digits and _');
     const [whole, name = '', operator = ''] = match;
     this.#at += whole.length;
     return { name, operator: operator as Reference['operator'], word: this.parts(depth + 1) };

@@ -10,7 +10,7 @@ export interface VolumeForm {
   readonly noCopy: boolean;
   readonly propagation: string | undefined;
   readonly selinux: 'z' | 'Z' | undefined;
-  /** Options without a meaning, which are ignored: worth a warning. */
+  /** Unrecognised options, which are ignored with a warning. */
   readonly unknownOptions: readonly string[];
 }
 
@@ -35,11 +35,12 @@ function sections(text: string): readonly string[] {
   return isDrive ? [`${letter}:${path}`, ...parts.slice(2)] : parts;
 }
 
-/** Throws a usage error without a place. */
+/** Throws a usage error without a location. */
 export function parseVolume(text: string): VolumeForm {
   const fail = (cause: string): UsageError => new UsageError(`'${text}': ${cause}`);
   const parts = sections(text);
-  if (parts.includes('')) throw fail('an empty part: use SOURCE:TARGET or SOURCE:TARGET:ro');
+  if (parts.includes(''))
+    throw fail('empty section between colons: use SOURCE:TARGET or SOURCE:TARGET:ro');
   if (parts.length > 3) throw fail('too many colons: use the long form with source and target');
   const [source, target = source ?? '', options = ''] = parts;
   const form = { target: cleanTarget(target), ...optionsOf(options) };

@@ -23,7 +23,7 @@ volumes: {data: }
 configs: {site: {content: "a: $$b"}}
 `;
 
-test('YAML leaves out what says nothing', async (t) => {
+test('YAML omits empty attributes', async (t) => {
   const { project } = await readFiles(file, { name: 'shop' });
   t.is(
     projectText(project, 'yaml'),
@@ -102,7 +102,7 @@ test('JSON has the same fields as the model', async (t) => {
   ]);
 });
 
-test('what is printed is read as the same project', async (t) => {
+test('the printed output loads as the same project', async (t) => {
   const examples = [...valueExamples, ...structureExamples].map(([written]) =>
     exampleFiles(written),
   );

@@ -15,7 +15,7 @@ const scalars = [
   ...['!override []', 'compose.yaml', 'b.yaml', '[]', '{}', '/dev/a:/dev/b', 'service:db'],
 ];
 
-/** YAML in one line, with the names of Compose in any place. */
+/** Single-line YAML, with Compose attribute names in arbitrary positions. */
 const { value } = fc.letrec<{ value: string; list: string; map: string }>((tie) => ({
   value: fc.oneof(
     { maxDepth: 5, withCrossShrink: true },
@@ -45,7 +45,7 @@ const file = fc
     ({ web, db, other, value: one }) => `services:\n  web:\n${web}  db:\n${db}${other}: ${one}\n`,
   );
 
-test('any file is either read, or refused with its name and line', async (t) => {
+test('any file is either read, or rejected with its name and line', async (t) => {
   let read = 0;
   await fc.assert(
     fc.asyncProperty(file, file, async (a, b) => {

@@ -70,15 +70,15 @@ test('the documents of an extended file are merged', async (t) => {
   t.deepEqual(valueAt(project, 'services.web'), { image: 'a', user: 'b' });
 });
 
-test('mistakes', async (t) => {
+test('errors in extends', async (t) => {
   const cases: Readonly<Record<string, RegExp>> = {
     '{a: {extends: b}, b: {extends: a}}':
-      /services\.b\.extends: the services extend each other: a in compose.yaml, b in compose.yaml, a in compose.yaml/,
-    '{a: {extends: a}}': /extend each other/,
+      /services\.b\.extends: circular reference: a in compose.yaml, b in compose.yaml, a in compose.yaml/,
+    '{a: {extends: a}}': /circular reference/,
     '{a: {extends: b}}':
-      /^compose\.yaml:1:25: services\.a\.extends: there is no service 'b' in compose\.yaml/,
+      /^compose\.yaml:1:25: services\.a\.extends: service 'b' not found in compose\.yaml/,
     '{a: {extends: {file: x.yaml}}}': /'service' is missing/,
-    '{a: {extends: {service: b, file: x.yaml}}}': /services\.a\.extends: there is no file x\.yaml/,
+    '{a: {extends: {service: b, file: x.yaml}}}': /services\.a\.extends: no such file: x\.yaml/,
     '{a: {extends: {service: b, file: empty.yaml}}}': /services\.a\.extends: empty\.yaml is empty/,
   };
   for (const [services, message] of Object.entries(cases))

@@ -5,7 +5,7 @@ import test from 'ava';
 import { UsageError } from '#cli/cli';
 import { projectFiles } from '#cli/compose/load/project-files-io';
 
-test('files are read from disk: missing ones and folders are undefined, binary ones are refused', async (t) => {
+test('files are read from disk: missing ones and folders are undefined, binary ones are rejected', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'compose-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'text'), '\uFEFFa: 1');

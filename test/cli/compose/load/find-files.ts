@@ -2,7 +2,7 @@ import test from 'ava';
 import { UsageError } from '#cli/cli';
 import { loadFiles, valueAt } from '#test/_support/compose';
 
-test('files are searched in the folder and above, with their override file', async (t) => {
+test('files are searched for in the folder and its parents, with their override file', async (t) => {
   const cases: readonly (readonly [files: string, used: string, warnings: number])[] = [
     ['compose.yaml', 'compose.yaml', 0],
     ['docker-compose.yaml', 'docker-compose.yaml', 0],
@@ -25,12 +25,12 @@ test('files are searched in the folder and above, with their override file', asy
   }
   await t.throwsAsync(loadFiles({}), {
     instanceOf: UsageError,
-    message: /^no compose\.yaml in \/project or the folders above/,
+    message: /^no compose\.yaml in \/project or any parent directory/,
   });
   await t.throwsAsync(loadFiles({}, { files: ['a.yaml'] }), { message: /^a\.yaml: no such file/ });
 });
 
-test('paths start in the folder of the first file, or in the given one', async (t) => {
+test("paths are relative to the first file's folder, or to the given one", async (t) => {
   const text = 'services: {web: {build: x}}';
   const files = { 'a/a.yaml': 'x-a: 1', 'b/b.yaml': text, '-': text, '/above/compose.yaml': text };
   const cases = [
@@ -46,7 +46,7 @@ test('paths start in the folder of the first file, or in the given one', async (
   }
 });
 
-test('COMPOSE_FILE names files, also from .env', async (t) => {
+test('COMPOSE_FILE names files, even when set in .env', async (t) => {
   const files = { 'a.yaml': 'x-a: [a]', 'b.yaml': 'x-a: [b]', 'compose.yaml': 'x-a: [c]' };
   const both = { ...files, '.env': 'COMPOSE_FILE=a.yaml:b.yaml' };
   t.deepEqual(valueAt(await loadFiles(both), 'x-a'), ['a', 'b']);
@@ -55,7 +55,7 @@ test('COMPOSE_FILE names files, also from .env', async (t) => {
   t.deepEqual(valueAt(await loadFiles(both, { env }), 'x-a'), ['b', 'a']);
 });
 
-test('variables: the caller, then --env-file instead of .env, the last file first', async (t) => {
+test('variable precedence: the environment, then --env-file instead of .env, last file first', async (t) => {
   const files = {
     'compose.yaml': 'x-a: $A $B $C',
     '.env': 'A=dot\nB=dot\nC=dot',
@@ -86,7 +86,7 @@ test('.env is read beside the file, and in the working folder if no file is name
   t.is(valueAt(await loadFiles(files, named), 'x-a'), 'above above');
 });
 
-test('the name: given, from the environment, from the last file, or that of the folder', async (t) => {
+test('the project name: explicit, from the environment, from the last file, or the folder name', async (t) => {
   const files = {
     'compose.yaml': 'name: First',
     'b.yaml': 'name: "-My ${N:-} App"\nx-a: $COMPOSE_PROJECT_NAME',
@@ -107,6 +107,6 @@ test('the name: given, from the environment, from the last file, or that of the 
     if (request.files.length > 1) t.is(valueAt(project, 'x-a'), name);
   }
   await t.throwsAsync(loadFiles(files, { files: ['c.yaml'], projectFolder: '/' }), {
-    message: /gives .* no name/,
+    message: /cannot derive a project name/,
   });
 });

@@ -1,4 +1,4 @@
-/** Files that try to use up memory or time are refused quickly. */
+/** Files that try to exhaust memory or time are rejected quickly. */
 import test from 'ava';
 import { UsageError } from '#cli/cli';
 import { loadFiles } from '#test/_support/compose';
@@ -47,7 +47,7 @@ const cases: Readonly<Record<string, readonly [files: Readonly<Record<string, st
     ],
     'a long variable, used often': [
       { 'compose.yaml': `a: [${'$A,'.repeat(50_000)}]`, '.env': `A=${'x'.repeat(1_000_000)}` },
-      /too long to be used so often/,
+      /too long to be substituted this many times/,
     ],
     'files that include each other twice': [
       {

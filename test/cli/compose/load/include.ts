@@ -2,7 +2,7 @@ import test from 'ava';
 import { UsageError } from '#cli/cli';
 import { loadFiles, plain, valueAt } from '#test/_support/compose';
 
-test('included files have their own folder and .env, below the variables of the project', async (t) => {
+test('included files have their own folder and .env, overridden by the project variables', async (t) => {
   const project = await loadFiles(
     {
       'compose.yaml': `
@@ -65,7 +65,7 @@ include:
   });
 });
 
-test('the including file wins, and may reset what it includes', async (t) => {
+test('the including file wins, and may reset included values', async (t) => {
   const project = await loadFiles({
     'compose.yaml': `
 include: [one.yaml]
@@ -80,7 +80,7 @@ services:
   t.deepEqual(valueAt(project, 'services'), { a, b: a });
 });
 
-test('secrets of included files find their variables', async (t) => {
+test('secrets in included files resolve their variables', async (t) => {
   const files = {
     'compose.yaml': 'include: [a/a.yaml, b/b.yaml]',
     'a/a.yaml': 'secrets: {a: {environment: A}}',
@@ -91,21 +91,21 @@ test('secrets of included files find their variables', async (t) => {
   t.is(project.env.get('A'), '1');
   t.false(project.env.has('B'));
   await t.throwsAsync(loadFiles({ ...files, 'b/.env': 'A=2' }), {
-    message: /^b\/b\.yaml:1:28: variable A has another value in another included file/,
+    message: /^b\/b\.yaml:1:28: variable A has a different value in another included file/,
   });
 });
 
-test('mistakes', async (t) => {
+test('errors in include', async (t) => {
   const cases: Readonly<Record<string, RegExp>> = {
     '[self.yaml]':
-      /^self\.yaml:1:11: include: the files include each other: compose\.yaml, self\.yaml, self\.yaml/,
-    '[compose.yaml]': /include each other/,
+      /^self\.yaml:1:11: include: include cycle detected: compose\.yaml, self\.yaml, self\.yaml/,
+    '[compose.yaml]': /include cycle detected/,
     'a.yaml': /^compose\.yaml:1:10: include: expected a list/,
-    '[none.yaml]': /^compose\.yaml:1:11: include: there is no file none\.yaml/,
-    '[https://example.com/compose.yaml]': /is not on this machine: download it first/,
-    '[{path: a.yaml, env_file: none.env}]':
-      /^compose\.yaml:1:11: include: there is no file none\.env/,
-    '[{file: a.yaml}]': /include\[0\]\.file: unknown: use path, project_directory, env_file/,
+    '[none.yaml]': /^compose\.yaml:1:11: include: no such file: none\.yaml/,
+    '[https://example.com/compose.yaml]': /remote file '.*' is not supported: download it first/,
+    '[{path: a.yaml, env_file: none.env}]': /^compose\.yaml:1:11: include: no such file: none\.env/,
+    '[{file: a.yaml}]':
+      /include\[0\]\.file: unknown attribute: use path, project_directory, env_file/,
     '[{env_file: a}]': /'path' is missing/,
     '[[]]': /'path' is missing/,
   };

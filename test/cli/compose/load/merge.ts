@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { UsageError } from '#cli/cli';
 import { loadFiles, plain, valueAt } from '#test/_support/compose';
 
-/** `a.yaml` with `b.yaml` over it; both are the attributes of service `web`, as YAML in one line. */
+/** Merges `b.yaml` over `a.yaml`; both hold the attributes of service `web`, as single-line YAML. */
 async function merged(earlier: string, later: string): Promise<unknown> {
   const service = (text: string): string => `services: {web: {${text}}}`;
   const files = { 'a.yaml': service(earlier), 'b.yaml': service(later) };
@@ -196,7 +196,7 @@ for (const [name, list] of Object.entries(cases))
       t.deepEqual(await merged(earlier, later), result, `${later} over ${earlier}`);
   });
 
-test('repetitions within one file are removed, too', async (t) => {
+test('duplicates within one file are removed too', async (t) => {
   const web = 'image: a, volumes: [a:/x, b:/x], environment: [A=1, A=2], ports: [80, 80]';
   const project = await loadFiles({ 'compose.yaml': `services: {web: {${web}}}` });
   t.deepEqual(valueAt(project, 'services.web'), {
@@ -223,7 +223,7 @@ test('address pools are merged by subnet', async (t) => {
   ]);
 });
 
-test('a list over a map is an error that names both places', async (t) => {
+test('a list over a map is an error that names both locations', async (t) => {
   await t.throwsAsync(merged('deploy: {replicas: 1}', 'deploy: [a]'), {
     instanceOf: UsageError,
     message:
@@ -234,7 +234,7 @@ test('a list over a map is an error that names both places', async (t) => {
 
 test('!reset of a single item is reported', async (t) => {
   const { warnings } = await loadFiles({ 'compose.yaml': 'x-a: [1, !reset 2]' });
-  t.regex(warnings[0]?.message ?? '', /no effect on single items/);
+  t.regex(warnings[0]?.message ?? '', /no effect on list items/);
 });
 
 const service = fc.record(

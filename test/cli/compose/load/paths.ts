@@ -53,7 +53,7 @@ test('local paths become absolute', async (t) => {
   }
 });
 
-test('a folder whose name has a colon leads to the long form', async (t) => {
+test('a colon in a folder name forces the long form', async (t) => {
   const project = await loadFiles(
     { '/a:b/compose.yaml': 'services: {a: {volumes: ["./x:/y:ro,Z"]}}' },
     { folder: '/a:b' },

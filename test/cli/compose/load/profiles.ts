@@ -51,7 +51,7 @@ test('dependencies on inactive services are errors', async (t) => {
     );
 });
 
-test('dependencies that are not required vanish with the service', async (t) => {
+test('optional dependencies on inactive services are dropped', async (t) => {
   for (const no of ['false', '"no"', '"false"']) {
     const project = await load(`depends_on: {db: {required: ${no}}, other: }`);
     t.deepEqual(valueAt(project, 'services'), { web: { depends_on: { other: null } } });

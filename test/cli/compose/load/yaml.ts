@@ -51,7 +51,7 @@ test('scalars keep the text as written', async (t) => {
   t.deepEqual(texts, ['01234', '1.10', 'a\tb', 'one\ntwo\n']);
 });
 
-test('places are those of the value, or of its name if the value is below', async (t) => {
+test("a value's location is its own, or its key's if the value starts below the key", async (t) => {
   const { root } = await load('services:\n  web:\n    image:   a\n    ports:\n      - 80\n');
   const places: string[] = [];
   const visit = (node: typeof root | undefined): void => {
@@ -72,7 +72,7 @@ test('places are those of the value, or of its name if the value is below', asyn
   ]);
 });
 
-test('anchors and merge keys: own attributes win, then earlier maps; nothing is merged below', async (t) => {
+test('anchors and merge keys: own attributes win, then earlier maps; merging is shallow', async (t) => {
   const project = await load(`
 x-a: &a {image: a, deploy: {replicas: 1, mode: global}}
 x-b: &b {image: b, user: b}
@@ -95,10 +95,12 @@ services:
   });
 });
 
-test('an anchor can be defined again, and ends with its document', async (t) => {
+test('an anchor can be redefined, and is scoped to its document', async (t) => {
   const project = await load('x-a: &a 1\nx-b: *a\nx-c: &a 2\nx-d: *a\n');
   t.deepEqual(plain(project.root), { 'x-a': 1, 'x-b': 1, 'x-c': 2, 'x-d': 2 });
-  await t.throwsAsync(load('x-a: &a 1\n---\nx-b: *a\n'), { message: /:3:6: \*a has no anchor/ });
+  await t.throwsAsync(load('x-a: &a 1\n---\nx-b: *a\n'), {
+    message: /:3:6: alias \*a has no preceding anchor/,
+  });
 });
 
 test('documents of one file are merged like files; empty ones are skipped', async (t) => {
@@ -106,9 +108,9 @@ test('documents of one file are merged like files; empty ones are skipped', asyn
   t.deepEqual(plain(project.root), { 'x-a': { b: 2, c: 1 } });
 });
 
-test('mistakes name file, line and column', async (t) => {
+test('errors name file, line and column', async (t) => {
   const cases: Readonly<Record<string, RegExp>> = {
-    'a: 1\nb: 2\na: 3': /^compose\.yaml:3:1: 'a' is already given in line 1/,
+    'a: 1\nb: 2\na: 3': /^compose\.yaml:3:1: duplicate key 'a', already defined at line 1/,
     'a: [1, 2': /^compose\.yaml:1:\d+: not valid YAML/,
     'a: {': /^compose\.yaml:1:\d+: not valid YAML/,
     'a:\n\tb: 1': /^compose\.yaml:2:1: not valid YAML: Tabs/,
@@ -119,12 +121,12 @@ test('mistakes name file, line and column', async (t) => {
     "a: ['b', 'c\n": /:1:10: not valid YAML: the closing ' is missing/,
     'a: ["b"': /:1:8: not valid YAML: .* end with a \]/,
     'a:\n  b c\n  d: e': /:2:3: not valid YAML: a colon is missing: write NAME: VALUE/,
-    '- a': /^compose\.yaml:1:1: expected attributes such as services:/,
-    text: /^compose\.yaml:1:1: expected attributes such as services:/,
-    'a: *b': /^compose\.yaml:1:4: \*b has no anchor &b before it/,
-    'a: &a [*a]': /^compose\.yaml:1:8: \*a has no anchor/,
-    'a: &a [1]\nb: {<<: *a}': /^compose\.yaml:2:5: '<<' merges maps only/,
-    '{[1]: 2}': /^compose\.yaml:1:2: expected a name before the colon/,
+    '- a': /^compose\.yaml:1:1: expected a map with top-level attributes such as services:/,
+    text: /^compose\.yaml:1:1: expected a map with top-level attributes such as services:/,
+    'a: *b': /^compose\.yaml:1:4: alias \*b has no preceding anchor &b/,
+    'a: &a [*a]': /^compose\.yaml:1:8: alias \*a has no preceding anchor/,
+    'a: &a [1]\nb: {<<: *a}': /^compose\.yaml:2:5: '<<' can only merge maps/,
+    '{[1]: 2}': /^compose\.yaml:1:2: expected a key before the colon/,
     '': /^compose\.yaml: the file is empty/,
     '# nothing\n': /^compose\.yaml: the file is empty/,
   };
@@ -132,7 +134,7 @@ test('mistakes name file, line and column', async (t) => {
     await t.throwsAsync(load(text), { instanceOf: UsageError, message }, text);
 });
 
-test('variables are replaced in values only, and mistakes name the attribute', async (t) => {
+test('variables are interpolated in values only, and errors name the attribute', async (t) => {
   const env = { A: '1', N: '80' };
   const project = await loadFiles(
     { 'compose.yaml': 'x-a: {$A: "$A", b: ["${N}:80", $$A, $NO, $NO]}' },
@@ -141,7 +143,7 @@ test('variables are replaced in values only, and mistakes name the attribute', a
   t.deepEqual(valueAt(project, 'x-a'), { $A: '1', b: ['80:80', '$A', '', ''] });
   t.deepEqual(project.warnings, [
     {
-      message: 'variable NO is not set: it counts as empty',
+      message: 'variable NO is not set: defaulting to an empty string',
       at: { file: 'compose.yaml', line: 1, column: 37 },
     },
   ]);

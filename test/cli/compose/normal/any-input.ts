@@ -1,4 +1,4 @@
-/** Whatever a file contains, the answer is a project or an explanation. */
+/** Whatever a file contains, the result is a project or a usage error. */
 import test from 'ava';
 import { stringify } from 'yaml';
 import { UsageError } from '#cli/cli';
@@ -43,7 +43,7 @@ function* variants(value: unknown): Generator<unknown> {
       for (const variant of variants(inner)) yield { ...value, [name]: variant };
 }
 
-test('values of a wrong kind are usage errors with one place', async (t) => {
+test('values of the wrong type are usage errors with a single location', async (t) => {
   t.timeout(300_000);
   let refused = 0;
   let accepted = 0;

@@ -25,7 +25,7 @@ test('the normal form covers the whole specification, and nothing else', (t) => 
   );
 });
 
-/** The attributes that are in no table of what a cluster supports, nor are part of one that is. */
+/** The attributes that are not in any support table, either directly or through a parent. */
 function withoutSupport(attribute: string): boolean {
   const tables = new Map<string, object>(
     Object.entries(supportTables).flatMap(([place, table]) => {

@@ -44,7 +44,7 @@ test('the default network exists if a service uses it', async (t) => {
   t.is(unused.project.networks, undefined);
 });
 
-test('environment: own values beat those of files, and later files earlier ones', async (t) => {
+test("environment: a service's own values override files, and later files override earlier ones", async (t) => {
   const { project } = await readFiles(
     {
       'compose.yaml': `
@@ -69,7 +69,7 @@ services:
   });
 });
 
-test('warnings name the place, and each is given once', async (t) => {
+test('warnings include the location, and each is reported once', async (t) => {
   const { warnings } = await readFiles(`services:
   web:
     image: a
@@ -86,11 +86,11 @@ secrets:
     'compose.yaml:6:35: services.web.secrets[0].mode: 440 is 0670 in octal: did you mean 0440?',
     'compose.yaml:7:15: services.web.volumes[0]: unknown options are ignored: cached',
     'compose.yaml:7:72: services.web.volumes[1].tmpfs.mode: 1777 is 03361 in octal: did you mean 01777?',
-    "compose.yaml:9:8: secrets.key: labels has no effect beside 'external'",
+    "compose.yaml:9:8: secrets.key: labels has no effect with 'external'",
   ]);
 });
 
-test('names may be those of properties that all objects have', async (t) => {
+test('names may match Object.prototype properties', async (t) => {
   const { project } = await readFiles(`
 services:
   __proto__: {image: a, environment: {constructor: 1}, depends_on: [toString]}

@@ -23,14 +23,14 @@ for (const [written, normal] of examples)
     });
   });
 
-/** The attributes that a file gives. */
+/** The attributes that a file sets. */
 function used(node: ComposeNode | undefined, form: Form<unknown>, path: string): readonly string[] {
   if (node?.kind === 'list') return node.items.flatMap((item) => used(item, form, path));
   if (node?.kind !== 'map') return [];
   const { attributes = {} } = form;
   return [...node.entries].flatMap(([name, value]) => {
     const inner = attributes[name];
-    // Otherwise a name that users choose.
+    // Otherwise a user-chosen name.
     if (inner === undefined) return used(value, form, path);
     return [`${path}.${name}`, ...used(value, inner, `${path}.${name}`)];
   });

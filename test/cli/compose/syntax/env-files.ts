@@ -35,7 +35,7 @@ test('values: plain, with double and with single quotes', (t) => {
   for (const [text, expected] of Object.entries(cases)) t.deepEqual(parsed(text), expected, text);
 });
 
-test('variables come from the surroundings, then from earlier lines', (t) => {
+test('variables come from the environment, then from earlier lines', (t) => {
   t.deepEqual(parsed('A=1\nB=$A${C:-3}\nD="$A \\$A $$A"\nE=$X', { A: '2' }), {
     A: '1',
     B: '23',
@@ -51,11 +51,11 @@ test('the raw format keeps quotes, dollar signs and comments in values', (t) => 
   t.throws(() => parsed('A B=1', {}, 'raw'), { message: '.env:1:1: expected NAME=VALUE' });
 });
 
-test('mistakes are located', (t) => {
+test('errors have a location', (t) => {
   const cases: Readonly<Record<string, RegExp>> = {
     'A=1\n  B C=2': /^\.env:2:3: 'B C' is not a variable name/,
-    'A=1\n=2': /^\.env:2:1: the name of the variable is missing/,
-    'A="x\ny': /^\.env:1:1: A: the closing " is missing/,
+    'A=1\n=2': /^\.env:2:1: missing variable name/,
+    'A="x\ny': /^\.env:1:1: A: missing closing "/,
     'A="{"b":1}"': /^\.env:1:6: 'b"' is not a variable name/,
     'A="\n"\nB=${C': /^\.env:3:1: B: invalid variable .* write \$\$ for a dollar sign/,
     'A=${B:?give it}': /A: required variable B is missing a value: give it/,
@@ -64,7 +64,7 @@ test('mistakes are located', (t) => {
     t.throws(() => parsed(text), { instanceOf: UsageError, message }, text);
 });
 
-test('values that double in each line are refused', (t) => {
+test('values that double in each line are rejected', (t) => {
   const lines = Array.from({ length: 60 }, (_, at) => `A${at + 1}=$A${at}$A${at}`);
   t.throws(() => parsed(['A0=xxxxxxxxxxxxxxxx', ...lines].join('\n')), { message: /too long/ });
 });

@@ -45,10 +45,10 @@ test('ports: address, published port, target and protocol', (t) => {
     t.deepEqual(parsePorts(text).map(shownPort), expected, text);
 });
 
-test('ports: mistakes', (t) => {
+test('ports: errors', (t) => {
   refuses(t, parsePorts, {
-    '': /port of the container is missing/,
-    '80:': /port of the container is missing/,
+    '': /missing container port/,
+    '80:': /missing container port/,
     'http:80': /'http' is not a port/,
     '80:65536': /'65536' is not a port/,
     '80:0': /port 0/,
@@ -87,9 +87,9 @@ test('volumes: paths, names and options', (t) => {
   for (const [text, expected] of Object.entries(cases))
     t.is(shownVolume(parseVolume(text)), expected, text);
   refuses(t, parseVolume, {
-    '': /empty part/,
-    ':/data': /empty part/,
-    'a::b': /empty part/,
+    '': /empty section/,
+    ':/data': /empty section/,
+    'a::b': /empty section/,
     '/a:/b:ro:x': /too many colons/,
   });
 });
@@ -177,12 +177,12 @@ test('sizes are powers of 1024', (t) => {
     '': /not a size/,
     '-2': /not a size/,
     '5x': /not a size/,
-    '0.5': /less than a byte: add a unit, as in 0\.5g/,
+    '0.5': /less than a byte: add a unit, e.g. 0\.5g/,
     '99999p': /not a size/,
   });
 });
 
-test('file modes: text is octal', (t) => {
+test('file modes: strings are octal', (t) => {
   t.is(parseFileMode(0o440), 0o440);
   for (const text of ['0440', '440', '0o440']) t.is(parseFileMode(text), 0o440, text);
   for (const mode of ['u+x', '0489', 0o10000, -1, 1.5])
@@ -210,7 +210,7 @@ test('commands are split into words without a shell', (t) => {
   refuses(t, splitCommand, {
     'a (b)': /needs quotes/,
     'a )': /needs quotes/,
-    'a "b': /closing " is missing/,
+    'a "b': /missing closing "/,
     'a\\': /backslash/,
   });
 });

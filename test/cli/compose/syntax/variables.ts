@@ -62,14 +62,14 @@ test('missing variables are empty, and reported unless they have a default', (t)
   });
 });
 
-test('mistakes name the text and the way to write a dollar sign', (t) => {
+test('errors quote the text and explain how to write a dollar sign', (t) => {
   const cases: Readonly<Record<string, RegExp>> = {
     '${1}': /in '\$\{1\}'.*write \$\$ for a dollar sign/,
-    '${V.x}': /name of a variable/,
-    '${V/a/b}': /name of a variable/,
-    '${}': /name of a variable/,
-    '${V': /closing \} is missing|name of a variable/,
-    '${V:-{a}': /closing \} is missing/,
+    '${V.x}': /variable name may contain only/,
+    '${V/a/b}': /variable name may contain only/,
+    '${}': /variable name may contain only/,
+    '${V': /missing closing \}|variable name may contain only/,
+    '${V:-{a}': /missing closing \}/,
     '${NO:?set it to $V}': /^required variable NO is missing a value: set it to v$/,
     '${EMPTY:?}': /^required variable EMPTY is missing a value$/,
     '${NO?}': /^required variable NO is missing a value$/,
@@ -78,6 +78,6 @@ test('mistakes name the text and the way to write a dollar sign', (t) => {
     t.throws(() => substituted(text), { instanceOf: UsageError, message }, text);
 });
 
-test('deep nesting is refused', (t) => {
+test('deep nesting is rejected', (t) => {
   t.throws(() => substituted('${A:-'.repeat(100_000)), { message: /too many nested/ });
 });
