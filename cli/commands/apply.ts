@@ -17,19 +17,19 @@ interface Options extends WaitFlags {
   readonly quiet?: boolean;
 }
 
-/** The limit of messages, in base64. */
+/** The maximum message size, base64-encoded. */
 const fileBytesMax = 8 << 20;
-/** The plan is made again, to compare both. */
+/** Long, because the cluster computes the plan again to compare the two. */
 const deadlineMs = 300_000;
 
 export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Makes the changes that --plan-out has written to a file. If they would now do anything else than planned, because others ' +
-          'have changed the cluster, nothing is changed, and the message says what is different.',
+        'Applies a plan saved with --plan-out. If the cluster has changed so that the result would differ from the plan, ' +
+          'nothing is applied and the differences are reported.',
       )
-      .argument('<FILE>', 'the plan')
+      .argument('<FILE>', 'plan file')
       .option('-q, --quiet', 'suppress progress output');
     addWaitFlags(command, 'exit immediately instead of waiting for the services');
     addExamples(command, ['tsctl stack deploy --plan-out shop.plan shop', 'tsctl apply shop.plan']);
@@ -91,6 +91,6 @@ async function follow(
     case 'removeStack':
       return;
     case undefined:
-      throw new ClusterError('INTERNAL', 'the cluster has not said what it has changed');
+      throw new ClusterError('INTERNAL', 'the cluster did not report what it changed');
   }
 }

@@ -42,22 +42,22 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Reads Compose files as a deployment would, without a cluster, and prints the result: all files merged, variables ' +
-          'replaced, and short forms written out.',
+        'Loads Compose files as a deployment would, without contacting a cluster, and prints the result: files merged, ' +
+          'variables interpolated and short syntax expanded.',
       )
-      .argument('[STACK]', 'name of the stack (default: that of the project)');
+      .argument('[STACK]', 'name of the stack (default: the project name)');
     addProjectFlags(command);
     command
       .option('--format <format>', 'output format: yaml or json', 'yaml')
       .option('--services', 'only print the names of the services')
       .option('--images', 'only print the images')
-      .option('-q, --quiet', 'only check the files')
-      .option('--support', 'print how each attribute of Compose files is converted');
+      .option('-q, --quiet', 'only validate the files')
+      .option('--support', 'print how each Compose attribute is supported');
     addExamples(command, [
       'tsctl stack config',
-      '# Check files before they are committed',
+      '# Validate files before committing them',
       'tsctl stack config -q -c compose.yaml -c production.yaml',
-      '# What is supported, translated, ignored or refused',
+      '# List what is supported, translated, ignored or refused',
       'tsctl stack config --support',
     ]);
     command.action(async (name: string | undefined, options: Options) => {
@@ -68,7 +68,7 @@ export const command: CommandModule = {
       const format = parseChoice('--format', options.format, formats);
       const read = await readFiles(cli, name, options);
       const { services } = read.project;
-      // Also if the cluster cannot run it: the error that follows tells why.
+      // Print even if the cluster cannot run the project: the error that follows explains why.
       if (options.quiet !== true && options.images !== true)
         cli.terminal.out(
           options.services === true
@@ -79,7 +79,9 @@ export const command: CommandModule = {
         );
       const { spec, idle } = await convertFiles(cli, read);
       if (idle.length > 0)
-        cli.terminal.err(`tsctl: without effect in a cluster: ${idle.join(', ')}\n`);
+        cli.terminal.err(
+          `tsctl: these attributes have no effect in a cluster: ${idle.join(', ')}\n`,
+        );
       if (options.images === true && options.quiet !== true)
         cli.terminal.out(
           imagesOf(spec)

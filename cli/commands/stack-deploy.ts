@@ -6,7 +6,7 @@ import { parseDuration } from '../flags/parse/duration.ts';
 import { addExamples } from '../flags/shared-flags.ts';
 import { addPlanFlags, isPlanWanted, planDeployment, withPlanCodes } from '../plan/plan-change.ts';
 import type { PlanFlags } from '../plan/plan-change.ts';
-import { withPresentImages } from '../plan/present-images.ts';
+import { withCurrentImages } from '../plan/present-images.ts';
 import { deployStack } from '../stack/deploy-stack.ts';
 import { addProjectFlags, readStack } from '../stack/read-stack.ts';
 import type { ProjectFlags } from '../stack/read-stack.ts';
@@ -23,7 +23,7 @@ interface Options extends ProjectFlags, PlanFlags {
   readonly withRegistryAuth?: boolean;
 }
 
-const imageWishes = {
+const resolveImageModes = {
   always: { isImageUpdated: true, isImageUnresolved: false },
   changed: { isImageUpdated: false, isImageUnresolved: false },
   never: { isImageUpdated: false, isImageUnresolved: true },
@@ -33,35 +33,35 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Deploys the services of Compose files, with their networks, volumes, secrets and configs. The command waits until all ' +
-          'services are healthy. If one fails, what ran before is restored.',
+        'Deploys the services in Compose files, with their networks, volumes, secrets and configs, and waits until all ' +
+          'services are healthy. If one fails, the stack is rolled back.',
       )
-      .argument('[STACK]', 'name of the new or present stack (default: that of the project)');
+      .argument('[STACK]', 'name of the stack to create or update (default: the project name)');
     addProjectFlags(command);
     command
       .option(
         '--build',
-        "build and push the images of all services with 'build', also of those with an image name",
+        "build and push images for all services with 'build', even those that set 'image'",
       )
-      .option('--prune', 'remove services that the files no longer have')
+      .option('--prune', 'remove services that are no longer in the files')
       .option(
         '--resolve-image <when>',
-        'ask registries for the digests of images: always, changed or never',
+        'query the registry to resolve image digests: always, changed or never',
         'always',
       )
-      .option('--with-registry-auth', 'send the registry credentials of this machine to the nodes')
-      .option('--keep-failed', 'if a service fails, leave everything as it is')
+      .option('--with-registry-auth', "send this machine's registry credentials to the nodes")
+      .option('--keep-failed', 'do not roll back if a service fails')
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services')
       .option(
         '--timeout <duration>',
-        'if the services are not healthy after this time, the deployment has failed, as in 5m (default: no limit)',
+        'fail the deployment if the services are not healthy within this time, e.g. 5m (default: no limit)',
       );
     addPlanFlags(command);
     addExamples(command, [
-      '# Deploy compose.yaml of this folder',
+      '# Deploy compose.yaml from the current directory',
       'tsctl stack deploy shop',
-      '# Settings of the second file override those of the first',
+      '# Settings in the second file override the first',
       'tsctl stack deploy -c compose.yaml -c production.yaml shop',
       '# Show what would change, and on which nodes new tasks would run',
       'tsctl stack deploy --dry-run shop',
@@ -76,8 +76,8 @@ export const command: CommandModule = {
 
 async function deploy(cli: Cli, name: string | undefined, options: Options): Promise<void> {
   const timeoutMs = options.timeout === undefined ? 0 : parseDuration('--timeout', options.timeout);
-  const wishes = {
-    ...parseChoice('--resolve-image', options.resolveImage, imageWishes),
+  const settings = {
+    ...parseChoice('--resolve-image', options.resolveImage, resolveImageModes),
     isPruning: options.prune === true,
     keepsFailed: options.keepFailed === true,
     timeoutMs,
@@ -85,11 +85,11 @@ async function deploy(cli: Cli, name: string | undefined, options: Options): Pro
   const spec = await describedStack(cli, name, options);
   const connection = await cli.connect();
   if (isPlanWanted(options)) {
-    await planDeployment(cli, connection, { ...wishes, spec }, options);
+    await planDeployment(cli, connection, { ...settings, spec }, options);
     return;
   }
   await deployStack(cli, connection, spec, {
-    ...wishes,
+    ...settings,
     isDetached: options.detach === true,
     isQuiet: options.quiet === true,
   });
@@ -101,9 +101,9 @@ async function describedStack(
   options: Options,
 ): Promise<StackSpec> {
   const builds = { isAll: options.build === true, isQuiet: options.quiet === true };
-  // A plan that is kept has to name the images that it will run.
+  // A saved plan must name the images that it will run.
   const isBuilding = !isPlanWanted(options) || options.planOut !== undefined;
   const read = await readStack(cli, name, options, isBuilding ? builds : undefined);
-  const spec = isBuilding ? read.spec : await withPresentImages(cli, read, builds.isAll);
+  const spec = isBuilding ? read.spec : await withCurrentImages(cli, read, builds.isAll);
   return options.withRegistryAuth === true ? withLogins(cli, spec) : spec;
 }

@@ -19,14 +19,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<STACK>', 'name of the stack')
-      .argument('[REVISION]', "earlier revision, see 'tsctl stack history' (default the previous)")
-      .argument('[REVISION]', 'later revision (default the present one)');
+      .argument(
+        '[REVISION]',
+        "earlier revision, see 'tsctl stack history' (default: the previous one)",
+      )
+      .argument('[REVISION]', 'later revision (default: the current one)');
     addProjectFlags(command);
     addExamples(command, [
-      '# What the last deployment did',
+      '# Show what the last deployment changed',
       'tsctl stack diff shop',
       'tsctl stack diff shop 3 5',
-      '# What a deployment of this file would do',
+      '# Show what deploying this file would change',
       'tsctl stack diff -c compose.yaml shop',
     ]);
     command.action(
@@ -43,15 +46,17 @@ export const command: CommandModule = {
         const read = (number = 0): Promise<ShownRevision> =>
           readStackRevision(connection, ref, number);
         if (options.composeFile === undefined) {
-          const [present, previous] = await listStackRevisions(connection, ref);
+          const [current, previous] = await listStackRevisions(connection, ref);
           const from = earlier ?? previous?.number;
           if (from === undefined) throw new UsageError(`stack ${ref} has only one revision`);
-          const after = await read(later ?? present?.number);
+          const after = await read(later ?? current?.number);
           cli.terminal.out(yamlDiff(describe(await read(from)), describe(after)));
           return;
         }
         if (later !== undefined)
-          throw new UsageError('--compose-file is compared with one revision: omit the second');
+          throw new UsageError(
+            '--compose-file can be compared with only one revision: omit the second',
+          );
         const { spec } = await readStack(cli, ref, options);
         const files = { title: options.composeFile.join(' '), value: shownStack(spec) };
         cli.terminal.out(yamlDiff(describe(await read(earlier)), files));

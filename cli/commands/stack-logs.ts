@@ -9,7 +9,10 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<STACK>', 'name of the stack')
-      .argument('[SERVICE...]', 'names in the Compose file, or complete names (default: all)');
+      .argument(
+        '[SERVICE...]',
+        'service names as in the Compose file, or full names (default: all)',
+      );
     addLogFlags(command);
     addExamples(command, ['tsctl stack logs shop', 'tsctl stack logs -f --tail 20 shop web db']);
     command.action(async (name: string, wanted: readonly string[], options: LogFlags) => {

@@ -9,7 +9,7 @@ export const command: CommandModule = {
     command.argument('<STACK>', 'name of the stack');
     addTaskListFlags(command, [
       'tsctl stack ps shop',
-      '# Only tasks that are to run, with complete errors',
+      '# Only tasks that should be running, with full error messages',
       'tsctl stack ps --no-trunc -f desired-state=running shop',
     ]);
     command.action(async (name: string, options: TaskListOptions) => {

@@ -8,11 +8,11 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Removes stacks with their services, networks, secrets and configs, and waits until they are gone. Volumes are kept.',
+        'Removes stacks with their services, networks, secrets and configs, and waits for the removal to finish. Volumes are kept.',
       )
       .argument('<STACK...>', 'names of stacks')
-      .option('-v, --volumes', 'also remove the volumes of the stacks, with their data');
-    addWaitFlags(command, 'exit immediately instead of waiting until everything is gone');
+      .option('-v, --volumes', "also remove the stacks' volumes and their data");
+    addWaitFlags(command, 'exit immediately instead of waiting for the removal to finish');
     addExamples(command, [
       'tsctl stack rm shop',
       '# Also delete its data',

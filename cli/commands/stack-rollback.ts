@@ -16,7 +16,7 @@ export const command: CommandModule = {
       .argument('<STACK>', 'name of the stack')
       .option(
         '--to <revision>',
-        "restore this revision, see 'tsctl stack history' (default: the last good one before the present)",
+        "restore this revision, see 'tsctl stack history' (default: the previous successful revision)",
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services');

@@ -1,16 +1,16 @@
-/** The fields of a plan in the words of a user. */
+/** Formats a plan's fields for display. */
 import type { PlannedField } from '#proto';
 import { truncated } from '../output/table.ts';
 import { humanMemory, shortDuration } from '../output/units.ts';
 
-/** Longer values are shortened: `--format json` has all of them. */
+/** Longer values are truncated; `--format json` shows them in full. */
 const valueMax = 100;
 
 const digestPattern = /(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g;
 
 const parsed = (json: string): unknown => (json === '' ? undefined : JSON.parse(json));
 
-/** Units belong to names in the API, and to values for people. */
+/** The API puts units in field names; for display they move to the value. */
 function scalarText(path: string, value: unknown): string {
   if (typeof value === 'number') {
     if (path.endsWith('Ms')) return shortDuration(value);

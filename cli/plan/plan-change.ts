@@ -1,4 +1,4 @@
-/** `--dry-run` and `--plan-out` of commands that change services. */
+/** `--dry-run` and `--plan-out`, for commands that change services. */
 import type { Command } from 'commander';
 import { ClusterError } from '#lib';
 import { ChangePlan, ControlService, DeployStackRequest } from '#proto';
@@ -12,10 +12,10 @@ import { printableMessage } from '../output/inspect.ts';
 import { planFileText } from './plan-file.ts';
 import { isEmpty, planText, summaryOf } from './plan-text.ts';
 
-/** As `terraform plan -detailed-exitcode`, `diff` and others; errors exit with 1. */
+/** Like `terraform plan -detailed-exitcode`; errors exit with 1. */
 const exitChanges = 2;
 
-/** Registries are asked for digests, and large clusters take a while. */
+/** Planning resolves digests at registries, and takes a while on large clusters. */
 const deadlineMs = 300_000;
 
 export interface PlanFlags {
@@ -26,7 +26,10 @@ export interface PlanFlags {
 
 /** For commands without a `--dry-run` of their own. */
 export function addPlanFlags(command: Command): void {
-  command.option('--dry-run', 'only print what would change, and exit with 2 if anything would');
+  command.option(
+    '--dry-run',
+    'print what would change without applying it; exit with 2 if there are changes',
+  );
   addPlanOutFlag(command);
 }
 
@@ -34,18 +37,21 @@ export function addPlanOutFlag(command: Command): void {
   addFormatFlag(command, 'text, json');
   command.option(
     '--plan-out <file>',
-    "as --dry-run, and write the plan to a file for 'tsctl apply'",
+    "like --dry-run, and save the plan to a file for 'tsctl apply'",
   );
 }
 
 export function isPlanWanted({ dryRun, planOut, format }: PlanFlags): boolean {
   const isWanted = dryRun === true || planOut !== undefined;
   if (!isWanted && format !== undefined)
-    throw new UsageError('--format is for --dry-run and --plan-out');
+    throw new UsageError('--format requires --dry-run or --plan-out');
   return isWanted;
 }
 
-/** Runs a command that may be a plan: then invalid files exit with 1, too, since 2 stands for changes. */
+/**
+ * Runs a command that may be a dry run. In that case usage errors exit with 1 too, since 2 means that there are
+ * changes.
+ */
 export async function withPlanCodes(flags: PlanFlags, run: () => Promise<void>): Promise<void> {
   const isPlan = isPlanWanted(flags);
   try {
@@ -56,7 +62,7 @@ export async function withPlanCodes(flags: PlanFlags, run: () => Promise<void>):
   }
 }
 
-/** For stacks, from whatever their spec was made. */
+/** Plans a stack deployment, from Compose files or from a chart. */
 export function planDeployment(
   cli: Cli,
   connection: Connection,
@@ -67,7 +73,7 @@ export function planDeployment(
   return planChange(cli, connection, { request: { kind: 'deployStack', deployStack } }, flags);
 }
 
-/** Prints what the change would do, and sets the exit code: 0 = nothing, 2 = something. */
+/** Prints what the change would do, and sets the exit code: 0 = no changes, 2 = changes. */
 export async function planChange(
   cli: Cli,
   connection: Connection,
@@ -89,7 +95,7 @@ export async function planChange(
     const madeAt = new Date(cli.clock.now()).toISOString();
     const text = planFileText({ summary: summaryOf(plan), madeAt, sealed });
     writeOutputFile(planOut, text, { isSecret: true });
-    if (chosen === 'text') cli.terminal.out(`To make these changes: tsctl apply ${planOut}\n`);
+    if (chosen === 'text') cli.terminal.out(`To apply these changes: tsctl apply ${planOut}\n`);
   }
   if (!isEmpty(plan)) cli.setExitCode(exitChanges);
 }

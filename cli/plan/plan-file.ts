@@ -1,4 +1,4 @@
-/** The file of `--plan-out`. The change in it is encrypted by the cluster, since specs may have secrets. */
+/** The file that `--plan-out` writes. The cluster encrypts the change in it, since specs may contain secrets. */
 import * as v from 'valibot';
 import { messageOf, requireKnownFormat } from '#lib';
 import { UsageError } from '../cli.ts';
@@ -8,7 +8,7 @@ const format = 1;
 const fileSchema = v.object({ sealed: v.pipe(v.string(), v.base64()) });
 
 export interface PlanFile {
-  /** What it is about, for people who open it. */
+  /** For people who open the file. */
   readonly summary: string;
   readonly madeAt: string;
   readonly sealed: Uint8Array;
@@ -19,7 +19,7 @@ export function planFileText({ summary, madeAt, sealed }: PlanFile): string {
   return `${JSON.stringify(file, undefined, 2)}\n`;
 }
 
-/** Returns what the cluster has encrypted. `path` is for errors. */
+/** Returns the encrypted change. `path` is used in errors. */
 export function parsePlanFile(path: string, text: string): Uint8Array {
   let file: unknown;
   try {
@@ -29,6 +29,6 @@ export function parsePlanFile(path: string, text: string): Uint8Array {
   }
   requireKnownFormat(path, file, format);
   const { success, output } = v.safeParse(fileSchema, file);
-  if (!success) throw new UsageError(`${path} is not a plan: make one with --plan-out`);
+  if (!success) throw new UsageError(`${path} is not a plan: create one with --plan-out`);
   return Buffer.from(output.sealed, 'base64');
 }

@@ -1,4 +1,4 @@
-/** A plan as a page that says at a glance what would change. */
+/** Renders a plan as a readable overview of what would change. */
 import { PlannedTaskKind, StackChangeKind } from '#proto';
 import type { ChangePlan, PlannedField, PlannedObject, PlannedTask, PlannedWait } from '#proto';
 import { printable } from '../output/safe-terminal.ts';
@@ -6,7 +6,7 @@ import { renderTable } from '../output/table.ts';
 import { hintText } from '../service/placement-explanation.ts';
 import { fieldLines } from './field-text.ts';
 
-/** Further ones are counted: `--format json` has them. */
+/** Further tasks are only counted; `--format json` lists them. */
 const tasksMax = 40;
 
 const { CREATED, UPDATED, REMOVED } = StackChangeKind;
@@ -26,7 +26,7 @@ const count = (number: number, noun: string): string =>
 export const isEmpty = ({ objects, taskCount, waits }: ChangePlan): boolean =>
   objects.length + taskCount + waits.length === 0;
 
-/** With `hasColour`, it has sequences that colour it; control characters of the plan are removed. */
+/** With `hasColour`, adds colour escape sequences. Control characters in the plan itself are removed. */
 export function planText(plan: ChangePlan, hasColour = false): string {
   if (isEmpty(plan)) return 'Nothing would change.\n';
   const paint = (mark: string, text: string): string =>
@@ -46,7 +46,7 @@ function objectText(
   paint: (mark: string, text: string) => string,
 ): string {
   const mark = marks[kind];
-  const isShown = kind === CREATED ? isTelling : isSet;
+  const isShown = kind === CREATED ? isKeyField : isSet;
   const shown = kind === REMOVED ? [] : fields.filter(isShown);
   const described = shown.map(fieldLines);
   const width = Math.max(0, ...described.map((field) => field.name.length)) + 2;
@@ -59,12 +59,12 @@ function objectText(
   return `${paint(mark, `${mark} ${type} ${clean(name)}`)}\n${rows.join('')}`;
 }
 
-/** Defaults of a part that is new say nothing. */
+/** Hides the default values of newly added parts. */
 const isSet = ({ before, after }: PlannedField): boolean =>
   before !== '' || !['0', 'false', '""'].includes(after);
 
-/** What people want to see of a new object. */
-const isTelling = ({ path }: PlannedField): boolean =>
+/** The fields worth showing for a new object. */
+const isKeyField = ({ path }: PlannedField): boolean =>
   path === 'image' || path.endsWith('.replicas');
 
 const clean = (text: string): string => text.replace(/\p{Cc}/gu, ' ');

@@ -5,10 +5,10 @@ import { containerOf, editContainer } from '../service/spec/edit.ts';
 import type { ReadStack } from '../stack/read-stack.ts';
 
 /**
- * The stack with the images that its services run at present, where a deployment would build them: a dry run builds
- * nothing. `isAll`: also those that have a name.
+ * A dry run builds nothing, so services whose images a deployment would build keep their current images. `isAll`: also
+ * services that name an image.
  */
-export async function withPresentImages(
+export async function withCurrentImages(
   cli: Cli,
   { project, spec }: ReadStack,
   isAll: boolean,
@@ -18,16 +18,16 @@ export async function withPresentImages(
   );
   if (built.length === 0) return spec;
   cli.terminal.err(
-    'tsctl: warning: images are not built for a dry run, and taken as unchanged: --plan-out builds them\n',
+    'tsctl: warning: a dry run does not build images and assumes they are unchanged: --plan-out builds them\n',
   );
   const connection = await cli.connect();
-  const present = await connection
+  const current = await connection
     .call(ControlService.getStack, { ref: spec.name })
     .catch((error: unknown) => {
       if (hasCode(error, 'NOT_FOUND')) return undefined;
       throw error;
     });
-  const images = new Map(present?.spec?.services.map((one) => [one.name, containerOf(one).image]));
+  const images = new Map(current?.spec?.services.map((one) => [one.name, containerOf(one).image]));
   const services = spec.services.map((one) => {
     const image = built.includes(one.name) ? images.get(one.name) : undefined;
     return image === undefined ? one : editContainer(one, (container) => ({ ...container, image }));

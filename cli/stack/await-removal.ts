@@ -7,8 +7,8 @@ import { isTransient, reconnectMax } from '../client/reconnect.ts';
 const pollMs = 250;
 
 /**
- * Waits until the managers no longer know the stacks, so that their names, ports and networks are free. Rejects with the
- * reason of `signal` if that is aborted first. Removes from `names` what is gone.
+ * Waits until the stacks are fully removed, so that their names, ports and networks are free. Rejects with the reason
+ * of `signal` if it aborts first. Drops each stack from `names` once it is removed.
  */
 export async function awaitStackRemoval(
   cli: Cli,

@@ -14,14 +14,14 @@ function withImages(
   return { ...project, services: Object.fromEntries(services) };
 }
 
-/** The project with a name for each image, as it would be built. */
+/** Gives each service with `build` the image name that it would be built under. */
 export const withImageNames = (project: ComposeProject): ComposeProject =>
   withImages(project, (key, { build }) =>
     build === undefined ? undefined : imageOfService(project, key),
   );
 
 export interface BuildOptions {
-  /** Also images that have a name, and may be in a registry. */
+  /** Also build images that have a name, and so may be in a registry. */
   readonly isAll: boolean;
   readonly isQuiet: boolean;
 }
@@ -36,14 +36,14 @@ export async function withBuiltImages(
   for (const [key, { image = '' }] of described)
     if (!built.some(([other]) => other === key))
       cli.terminal.err(
-        `tsctl: warning: service ${key}: image ${image} is used as it is in the registry; --build builds it here\n`,
+        `tsctl: warning: service ${key}: using image ${image} from the registry; use --build to build it locally\n`,
       );
   if (built.length === 0) return project;
   const keys = built.map(([key]) => key);
   const pushed = await buildImages(cli, project, keys, { isQuiet });
   return withImages(project, (key) => {
     const found = pushed.get(key);
-    // With the digest, services follow each change of their image.
+    // Pinning the digest makes every image change update the service.
     return found && `${found.name}@${found.digest}`;
   });
 }

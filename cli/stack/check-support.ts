@@ -1,4 +1,4 @@
-/** Compares a project with the table of supported attributes. */
+/** Checks a project against the table of supported attributes. */
 import { UsageError } from '../cli.ts';
 import type { ComposeProject } from '../compose/model.ts';
 import { changeAll } from '../compose/problem.ts';
@@ -14,7 +14,7 @@ interface Found {
 
 const isOwner = (value: unknown): value is Owner => typeof value === 'object' && value !== null;
 
-/** The structures at a place such as `services.*.ports[]`, with their paths. */
+/** The structures matching a pattern such as `services.*.ports[]`, with their paths. */
 function structuresAt(root: Owner, place: string): readonly Found[] {
   const steps = place === '' ? [] : place.replaceAll('[]', '.*').split('.');
   let found: readonly Found[] = [{ path: '', owner: root }];
@@ -46,21 +46,21 @@ function remarksOf(project: ComposeProject): readonly Remark[] {
           ? (table as Readonly<Record<string, Support>>)[name]
           : undefined;
         if (support === undefined || value === undefined) return [];
-        const isConcerned = support.applies?.(value, owner) ?? true;
-        return isConcerned ? [{ path: path === '' ? name : `${path}.${name}`, name, support }] : [];
+        const isAffected = support.applies?.(value, owner) ?? true;
+        return isAffected ? [{ path: path === '' ? name : `${path}.${name}`, name, support }] : [];
       }),
     ),
   );
 }
 
 export interface SupportReport {
-  /** What an application may miss. */
+  /** Ignored attributes that an application may depend on. */
   readonly warnings: readonly string[];
   /** Names of attributes that are not expected to have an effect in a cluster. */
   readonly idle: readonly string[];
 }
 
-/** Throws a usage error for what is refused. */
+/** Throws a usage error for unsupported attributes. */
 export function checkSupport(project: ComposeProject): SupportReport {
   const remarks = remarksOf(project);
   const ofLevel = (level: Support['level']): readonly Remark[] =>

@@ -1,13 +1,13 @@
-/** Deploys a stack, from whatever its spec was made, and waits until that has succeeded or failed. */
+/** Deploys a stack spec, from Compose files or from a chart, and waits for the deployment to succeed or fail. */
 import { ClusterError } from '#lib';
 import { ControlService, StackChangeKind, StackState } from '#proto';
 import type { DeployStackRequest, StackChange, StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
 import { followStack } from './follow-stack.ts';
-import type { Deployment, EndedDeployment } from './follow-stack.ts';
+import type { Deployment, FinishedDeployment } from './follow-stack.ts';
 
-/** Registries are asked for the digests of all images. */
+/** The call resolves all image digests at their registries. */
 const callDeadlineMs = 300_000;
 
 export interface DeployOptions extends Partial<Omit<DeployStackRequest, 'spec'>> {
@@ -28,24 +28,24 @@ export function printChanges(cli: Cli, changes: readonly StackChange[]): void {
   if (changed.length === 0) cli.terminal.out('Nothing has changed\n');
 }
 
-export interface BegunDeployment extends Deployment {
+export interface StartedDeployment extends Deployment {
   /** Whether an earlier deployment was successful. */
   readonly hasGood: boolean;
   readonly keepsFailed: boolean;
 }
 
-/** What runs now, after a failure. */
-function remainder({ name, hasGood, keepsFailed }: BegunDeployment, state: StackState): string {
-  if (state === StackState.ROLLED_BACK) return 'what ran before is restored';
+/** Describes what is running after a failure. */
+function remainder({ name, hasGood, keepsFailed }: StartedDeployment, state: StackState): string {
+  if (state === StackState.ROLLED_BACK) return 'the previous version was restored';
   if (hasGood || keepsFailed) return `see 'tsctl stack ps ${name}'`;
-  return 'its services are removed, because no earlier deployment can be restored';
+  return 'its services were removed, because there is no earlier deployment to roll back to';
 }
 
-/** Throws FAILED_PRECONDITION if the deployment has failed, after printing what its failed task has printed. */
+/** Throws FAILED_PRECONDITION if the deployment failed, after printing the failed task's output. */
 function requireSuccess(
   cli: Cli,
-  deployment: BegunDeployment,
-  { status, output }: EndedDeployment,
+  deployment: StartedDeployment,
+  { status, output }: FinishedDeployment,
 ): void {
   const { failedService, failedRevision, message, state } = status;
   if (state === StackState.DEPLOYED && failedRevision !== deployment.revision) return;
@@ -53,15 +53,15 @@ function requireSuccess(
   const which = failedService === '' ? '' : `service ${failedService} failed: `;
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `stack ${deployment.name} not deployed: ${which}${message.replace(/\.$/, '') || 'no reason known'}; ${remainder(deployment, state)}`,
+    `stack ${deployment.name} not deployed: ${which}${message.replace(/\.$/, '') || 'unknown reason'}; ${remainder(deployment, state)}`,
   );
 }
 
-/** Waits for a deployment that has begun. */
+/** Waits for a deployment that has already started. */
 export async function awaitDeployment(
   cli: Cli,
   connection: Connection,
-  deployment: BegunDeployment,
+  deployment: StartedDeployment,
   isQuiet: boolean,
 ): Promise<void> {
   const ended = await followStack(cli, connection, deployment, isQuiet);

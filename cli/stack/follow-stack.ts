@@ -1,4 +1,4 @@
-/** Waits until a deployment has ended. The managers decide about its success; this only shows it. */
+/** Waits for a deployment to finish. The managers decide whether it succeeded; this only shows progress. */
 import { ClusterError, hasCode, messageOf, sleep } from '#lib';
 import { ControlService, StackStatus } from '#proto';
 import type { StackRevisionInfo } from '#proto';
@@ -43,18 +43,18 @@ async function followOne(
     followed.model = model;
     await feedModel(cli, connection, service.id, model, followed.feed, signal);
   } catch {
-    // Its line stays unchanged. Whether the deployment succeeds is known from the stack.
+    // The service's progress line just stops updating. The stack's status tells whether the deployment succeeded.
   }
 }
 
-export interface EndedDeployment {
+export interface FinishedDeployment {
   readonly status: StackStatus;
-  /** What its failed task has printed last. */
+  /** The failed task's last output. */
   readonly output: readonly string[];
 }
 
 /**
- * How the deployment goes. After a failure the managers restore an earlier revision as the next one, whose status tells about
+ * The deployment's status. After a failure the managers restore an earlier revision as a new one, whose status covers
  * both. `revisions`: newest first.
  */
 function statusIn(
@@ -68,12 +68,12 @@ function statusIn(
   if (next === undefined && revisions[0]?.number !== revision)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `stack ${name} was deployed again meanwhile: see 'tsctl stack history ${name}'`,
+      `stack ${name} was deployed again in the meantime: see 'tsctl stack history ${name}'`,
     );
   return StackStatus.create(status);
 }
 
-/** Asks again while no manager can answer. */
+/** Retries while no manager is available. */
 async function statusOf(
   cli: Cli,
   connection: Connection,
@@ -103,13 +103,13 @@ async function statusOf(
   }
 }
 
-/** How the deployment ended; undefined after Ctrl-C, which leaves it running. */
+/** The deployment's outcome; undefined after Ctrl-C, which leaves it running. */
 export async function followStack(
   cli: Cli,
   connection: Connection,
   deployment: Deployment,
   isQuiet: boolean,
-): Promise<EndedDeployment | undefined> {
+): Promise<FinishedDeployment | undefined> {
   const stop = new AbortController();
   const signal = AbortSignal.any([stop.signal, cli.signal]);
   const services = deployment.services.map(
@@ -129,7 +129,7 @@ export async function followStack(
     for (;;) {
       const status = await statusOf(cli, connection, deployment);
       const { failedTaskId, failedRevision } = status;
-      // A rollback removes tasks, such as those of jobs that it runs again.
+      // Fetch the output early: a rollback removes tasks, such as those of jobs that it reruns.
       if (failedTaskId !== '' && failedRevision === deployment.revision)
         output ??= lastOutput(cli, connection, failedTaskId);
       draw();

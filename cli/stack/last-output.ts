@@ -1,4 +1,4 @@
-/** The last lines that a failed task has printed. */
+/** The last lines of a failed task's output. */
 import { ControlService, LogOptions } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
@@ -8,7 +8,7 @@ const linesMax = 10;
 const deadlineMs = 5_000;
 const lineLengthMax = 500;
 
-/** Empty if they cannot be read: the task may have printed nothing, and its node may be lost. */
+/** Empty if there are none or they cannot be read: the task may have printed nothing, or its node may be down. */
 export async function lastOutput(
   cli: Cli,
   connection: Connection,

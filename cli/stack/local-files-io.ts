@@ -1,4 +1,4 @@
-/** Reads what a stack refers to on the machine of the user. */
+/** Reads the files that a stack refers to on the user's machine. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -6,16 +6,16 @@ import { messageOf } from '#lib';
 import { readDataFile } from '#lib/text-file-io';
 import type { LocalFile } from './local-file.ts';
 
-/** The limit of a config; the manager checks it again. */
+/** The size limit of a config; the manager checks it again. */
 const fileBytesMax = 1_024_000;
-/** Of a folder whose files become configs. */
+/** Limits for a folder whose files become configs. */
 const folderFilesMax = 32;
 const folderBytesMax = 500_000;
 const folderDepthMax = 8;
 
 export const workingFolder = (): string => process.cwd();
 
-export async function lookAt(path: string, signal: AbortSignal): Promise<LocalFile> {
+export async function readLocalFile(path: string, signal: AbortSignal): Promise<LocalFile> {
   try {
     const found = await stat(path);
     if (found.isDirectory()) return { kind: 'folder', files: await filesIn(path, signal) };
@@ -30,7 +30,7 @@ export async function lookAt(path: string, signal: AbortSignal): Promise<LocalFi
   }
 }
 
-/** Undefined if there are too many files, or too much in them. */
+/** Undefined if there are too many files, or they are too large. */
 async function filesIn(
   folder: string,
   signal: AbortSignal,
@@ -49,7 +49,7 @@ async function filesIn(
   const files = new Map<string, LocalFile>();
   let bytes = 0;
   for (const name of names.sort()) {
-    const file = await lookAt(join(folder, name), signal);
+    const file = await readLocalFile(join(folder, name), signal);
     if (file.kind !== 'file') return undefined;
     bytes += file.data.length;
     if (bytes > folderBytesMax) return undefined;

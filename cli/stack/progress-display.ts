@@ -5,7 +5,7 @@ import type { ServiceView } from './progress-lines.ts';
 
 export type Display = (services: readonly ServiceView[]) => void;
 
-/** Shows each service in a line: redrawn in place on a terminal, else printed again with each step forward or error. */
+/** Shows one line per service: redrawn in place on a terminal, otherwise printed again on each advance or error. */
 export function stackDisplay(cli: Cli, isQuiet: boolean): Display {
   if (isQuiet) return () => undefined;
   return cli.terminal.isTty ? liveDisplay(cli) : plainDisplay(cli);

@@ -1,4 +1,4 @@
-/** One line for each service of a stack while it is deployed. */
+/** One progress line per service during a stack deployment. */
 import { truncated } from '../output/table.ts';
 import type { ConvergenceView } from '../service/progress/outcome.ts';
 

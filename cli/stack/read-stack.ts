@@ -1,4 +1,4 @@
-/** Reads the Compose files that the flags name, and converts them to a stack. */
+/** Reads the Compose files selected by the flags, and converts them to a stack. */
 import type { Command } from 'commander';
 import type { StackSpec } from '#proto';
 import { UsageError } from '../cli.ts';
@@ -14,7 +14,7 @@ import type { SupportReport } from './check-support.ts';
 import { neededPaths, stackSpecOf } from './convert/stack-spec.ts';
 import type { ConvertedStack } from './convert/stack-spec.ts';
 import { withUsedObjects } from './used-objects.ts';
-import { lookAt, workingFolder } from './local-files-io.ts';
+import { readLocalFile, workingFolder } from './local-files-io.ts';
 
 export interface ProjectFlags {
   readonly composeFile?: readonly string[];
@@ -27,7 +27,7 @@ export function addProjectFlags(command: Command): void {
   command
     .option(
       '-c, --compose-file <file>',
-      "Compose file, or '-' for standard input; later ones override earlier ones (repeatable; default: compose.yaml)",
+      "Compose file, or '-' for standard input; later files override earlier ones (repeatable; default: compose.yaml)",
       collect,
     )
     .option(
@@ -35,21 +35,21 @@ export function addProjectFlags(command: Command): void {
       'read variables from this file instead of .env (repeatable)',
       collect,
     )
-    .option('--profile <name>', 'enable the services of a profile (repeatable)', collect)
+    .option('--profile <name>', 'enable the services in a profile (repeatable)', collect)
     .option(
       '--project-directory <dir>',
-      'folder for relative paths (default: that of the first file)',
+      "base directory for relative paths (default: the first file's directory)",
     );
 }
 
 export interface ReadStack {
   readonly project: ComposeProject;
   readonly spec: StackSpec;
-  /** Names of attributes without an effect in a cluster. */
+  /** Names of attributes that have no effect in a cluster. */
   readonly idle: readonly string[];
 }
 
-/** `name`: default is the name of the project. Without `builds` images only get their names. */
+/** `name` defaults to the project name. Without `builds`, images are only named, not built. */
 export async function readStack(
   cli: Cli,
   name: string | undefined,
@@ -59,7 +59,7 @@ export async function readStack(
   const read = await readFiles(cli, name, flags);
   const result = await convertFiles(cli, read);
   if (builds === undefined) return result;
-  // Builds take long: what is refused, is refused before.
+  // Builds are slow, so they run only after the project has been validated.
   const project = await withBuiltImages(cli, read.project, builds);
   if (project === read.project) return result;
   return { ...result, spec: (await convertedStack(cli, { ...read, project })).spec };
@@ -84,7 +84,7 @@ export async function readFiles(
   return { ...read, project: withUsedObjects(read.project) };
 }
 
-/** Images to build only get their names. Prints warnings; throws for what a cluster cannot do. */
+/** Images are only named, not built. Prints warnings; throws for features that a cluster does not support. */
 export async function convertFiles(cli: Cli, read: ReadProject): Promise<ReadStack> {
   const { spec, warnings, idle } = await convertedStack(cli, {
     ...read,
@@ -95,7 +95,7 @@ export async function convertFiles(cli: Cli, read: ReadProject): Promise<ReadSta
   return { project: read.project, spec, idle };
 }
 
-/** Also reads the files that the project refers to. Errors tell where the Compose file causes them. */
+/** Also reads the files that the project refers to. Errors carry their location in the Compose file. */
 async function convertedStack(
   cli: Cli,
   { project, env, localPaths, errorWithPlace }: ReadProject,
@@ -105,7 +105,7 @@ async function convertedStack(
     const isLocal = (path: string): boolean => localPaths.has(path);
     const found = await Promise.all(
       neededPaths(project, isLocal).map(
-        async (path) => [path, await lookAt(path, cli.signal)] as const,
+        async (path) => [path, await readLocalFile(path, cli.signal)] as const,
       ),
     );
     const converted = stackSpecOf(project, { files: new Map(found), env, isLocal });

@@ -3,7 +3,7 @@ import type { ServiceSpec, StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import { withRegistryAuth } from '../image/registry-auth.ts';
 
-/** Adds the credentials that this machine has for the images. Those of public registries need none. */
+/** Adds this machine's credentials for the images. Public images need none. */
 export function withLogins(cli: Cli, spec: StackSpec): StackSpec {
   let missing = 0;
   const count = (): void => {

@@ -10,7 +10,7 @@ export interface RemovalFlags extends WaitFlags {
   readonly volumes?: boolean;
 }
 
-/** Prints the names of removed stacks, and waits until they are gone, also if others failed. `check` may refuse one. */
+/** Prints the names of removed stacks and waits for their removal, even if others failed. `check` may reject a stack. */
 export async function removeStacks(
   cli: Cli,
   connection: Connection,

@@ -1,4 +1,4 @@
-/** Deployments of a stack, for `stack history` and `stack diff`. */
+/** A stack's revisions, for `stack history` and `stack diff`. */
 import { ControlService, StackRevisionInfo, StackSpec, toJson } from '#proto';
 import type { Connection } from '../client/connection.ts';
 
@@ -7,7 +7,7 @@ export interface ShownRevision {
   readonly spec: StackSpec;
 }
 
-/** `number`: 0 = the present revision. NOT_FOUND if there is none. */
+/** `number`: 0 = the current revision. NOT_FOUND if there is none. */
 export async function readStackRevision(
   connection: Connection,
   ref: string,
@@ -28,7 +28,7 @@ export async function listStackRevisions(
 
 type Named = Readonly<Record<string, unknown>>;
 
-/** Content of configs as it is in their files; that of secrets is never shown. */
+/** Shows config content as plain text; secret content is never shown. */
 const shownContent = (kind: string, { data, ...rest }: Named): Named =>
   kind === 'configs' && typeof data === 'string'
     ? { ...rest, data: Buffer.from(data, 'base64').toString() }

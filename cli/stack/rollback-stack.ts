@@ -4,7 +4,7 @@ import type { Connection } from '../client/connection.ts';
 import { awaitDeployment, printChanges } from './deploy-stack.ts';
 
 export interface RollbackOptions {
-  /** 0 = the last good one before the present. */
+  /** 0 = the previous successful revision. */
   readonly toRevision: number;
   readonly isDetached: boolean;
   readonly isQuiet: boolean;

@@ -4,7 +4,7 @@ import { listServices } from '../client/lists.ts';
 import type { ListedServices } from '../client/lists.ts';
 import { stackLabel } from './convert/context.ts';
 
-/** The services of a stack, also those that its newest files no longer have. NOT_FOUND if there is no such stack. */
+/** A stack's services, including those no longer in its latest files. NOT_FOUND if there is no such stack. */
 export async function servicesOf(connection: Connection, name: string): Promise<ListedServices> {
   const { services, counts } = await listServices(connection);
   const own = services.filter(({ spec }) => spec?.labels[stackLabel] === name);

@@ -19,7 +19,8 @@ import type {
 } from '../compose/model.ts';
 
 /**
- * `no effect`: expected, as for settings of development. `ignored`: the application may notice, so each one is a warning.
+ * `no effect`: as expected, e.g. for development settings. `ignored`: the application may notice, so each one causes a
+ * warning.
  */
 export type Level = 'yes' | 'translated' | 'no effect' | 'ignored' | 'refused';
 
@@ -27,7 +28,7 @@ export interface Support {
   readonly level: Level;
   /** What it becomes, why it is not supported, or what to use instead. */
   readonly note: string;
-  /** The values that are concerned; all others are fine. Undefined = all. */
+  /** Selects the affected values; all others are fine. Undefined = all. */
   readonly applies?: (value: unknown, owner: Readonly<Record<string, unknown>>) => boolean;
 }
 
@@ -57,32 +58,31 @@ const isNot =
     !words.includes(value);
 
 const namespaces = 'containers have their own namespaces';
-const processors =
-  'containers cannot be pinned to processors: use deploy.resources and constraints';
+const cpuPinning = 'containers cannot be pinned to CPUs: use deploy.resources and constraints';
 const addresses = 'the cluster assigns it';
 const gpus = 'reserve deploy.resources.reservations.generic_resources, and list the devices';
 
 const service: Attributes<ComposeService> = {
-  annotations: translated('labels of the container'),
+  annotations: translated('container labels'),
   attach: idle(),
   blkio_config: ignored('disk I/O cannot be limited'),
   build: yes,
   cap_add: yes,
   cap_drop: yes,
   cgroup: ignored(namespaces, isOneOf('host')),
-  cgroup_parent: ignored('it is an option of tesserad, for all containers of a node'),
+  cgroup_parent: ignored('it is a tesserad option that applies to all containers on a node'),
   command: yes,
   configs: yes,
-  container_name: translated('another name of the service on its networks'),
+  container_name: translated('a network alias for the service'),
   cpu_count: ignored('use cpus'),
   cpu_percent: ignored('use cpus'),
-  cpu_period: translated('a limit of processors, with cpu_quota'),
-  cpu_quota: translated('a limit of processors'),
-  cpu_rt_period: ignored('real-time processes are not scheduled'),
-  cpu_rt_runtime: ignored('real-time processes are not scheduled'),
-  cpu_shares: ignored('reserve processors in deploy.resources.reservations.cpus'),
+  cpu_period: translated('a CPU limit, with cpu_quota'),
+  cpu_quota: translated('a CPU limit'),
+  cpu_rt_period: ignored('real-time scheduling is not supported'),
+  cpu_rt_runtime: ignored('real-time scheduling is not supported'),
+  cpu_shares: ignored('reserve CPUs in deploy.resources.reservations.cpus'),
   cpus: translated('deploy.resources.limits.cpus'),
-  cpuset: ignored(processors),
+  cpuset: ignored(cpuPinning),
   credential_spec: refused('nodes run Linux'),
   depends_on: yes,
   deploy: yes,
@@ -95,8 +95,8 @@ const service: Attributes<ComposeService> = {
   domainname: translated('part of the host name'),
   entrypoint: yes,
   environment: yes,
-  expose: idle('services on one network reach all ports'),
-  external_links: ignored('attach both services to one external network'),
+  expose: idle('services on the same network can reach all ports'),
+  external_links: ignored('attach both services to the same external network'),
   extra_hosts: yes,
   gpus: refused(gpus),
   group_add: yes,
@@ -107,7 +107,7 @@ const service: Attributes<ComposeService> = {
   ipc: ignored(namespaces, isNot('private', 'shareable', 'none')),
   isolation: refused('nodes run Linux', isNot('default')),
   labels: yes,
-  links: translated('another name of the service on their networks'),
+  links: translated('a network alias for the linked service'),
   logging: ignored(
     "logs stay on the nodes: see 'tsctl stack logs'",
     (value) => !['', 'json-file', 'local', 'journald'].includes(driverOf(value)),
@@ -117,7 +117,7 @@ const service: Attributes<ComposeService> = {
   mem_reservation: translated('deploy.resources.reservations.memory'),
   mem_swappiness: ignored('use memswap_limit'),
   memswap_limit: yes,
-  models: refused('set the address of a model in environment'),
+  models: refused("set the model's address in environment"),
   network_mode: refused(
     'use host, none, service:NAME or networks',
     (value) => typeof value === 'string' && value.startsWith('container:'),
@@ -127,7 +127,7 @@ const service: Attributes<ComposeService> = {
   oom_score_adj: yes,
   pid: ignored(namespaces),
   pids_limit: translated('deploy.resources.limits.pids'),
-  platform: translated('nodes of this platform'),
+  platform: translated('placement on nodes of this platform'),
   ports: yes,
   post_start: yes,
   pre_start: translated('init containers, in each task'),
@@ -139,7 +139,7 @@ const service: Attributes<ComposeService> = {
   pull_refresh_after: idle("see 'tsctl stack deploy --resolve-image'"),
   read_only: yes,
   restart: yes,
-  runtime: ignored('it is an option of tesserad, for all containers of a node'),
+  runtime: ignored('it is a tesserad option that applies to all containers on a node'),
   scale: translated('deploy.replicas'),
   secrets: yes,
   security_opt: yes,
@@ -150,7 +150,7 @@ const service: Attributes<ComposeService> = {
   ),
   stop_grace_period: yes,
   stop_signal: yes,
-  storage_opt: ignored('the size of a container cannot be limited'),
+  storage_opt: ignored('container size cannot be limited'),
   sysctls: yes,
   tmpfs: yes,
   tty: yes,
@@ -188,7 +188,7 @@ const resource: Attributes<ComposeResource> = {
 
 const serviceNetwork: Attributes<ComposeServiceNetwork> = {
   aliases: yes,
-  driver_opts: ignored('set them for the network'),
+  driver_opts: ignored('set them on the network'),
   gw_priority: translated('the order of networks: the first one has the default route'),
   interface_name: ignored(addresses),
   ipv4_address: yes,
@@ -214,7 +214,7 @@ const port: Attributes<ComposePort> = {
 const mount: Attributes<ComposeMount> = {
   bind: yes,
   consistency: idle(),
-  image: refused('copy the files into the image of the service'),
+  image: refused("copy the files into the service's image"),
   read_only: yes,
   source: yes,
   target: yes,
@@ -224,9 +224,9 @@ const mount: Attributes<ComposeMount> = {
 };
 
 const mountBind: Attributes<ComposeMountBind> = {
-  create_host_path: translated('folders of nodes have to exist'),
+  create_host_path: translated('the directory must already exist on the node'),
   propagation: ignored('mounts are private', isNot('private', 'rprivate')),
-  recursive: ignored('mounts below the folder are included', isNot('enabled')),
+  recursive: ignored('submounts are always included', isNot('enabled')),
   selinux: idle('files are not relabelled'),
 };
 
@@ -234,7 +234,7 @@ const network: Attributes<ComposeNetwork> = {
   attachable: yes,
   driver: yes,
   driver_opts: yes,
-  enable_ipv4: ignored('networks have IPv4', isOneOf(false)),
+  enable_ipv4: ignored('IPv4 is always enabled', isOneOf(false)),
   enable_ipv6: yes,
   external: yes,
   internal: yes,
@@ -273,7 +273,7 @@ const config: Attributes<ComposeConfig> = { ...secret, content: yes };
 
 const project: Attributes<ComposeProject> = {
   configs: yes,
-  models: refused('set the address of a model in environment'),
+  models: refused("set the model's address in environment"),
   name: yes,
   networks: yes,
   secrets: yes,
@@ -281,7 +281,7 @@ const project: Attributes<ComposeProject> = {
   volumes: yes,
 };
 
-/** By the place of the attributes in a file; `*` is any name. */
+/** Keyed by the attributes' path in a file; `*` is any name. */
 export const supportTables = {
   '': project,
   'services.*': service,

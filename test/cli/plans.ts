@@ -69,7 +69,7 @@ Plan: 1 to change, 4 tasks affected. Nothing has been changed.
   t.is((await run('service update --dry-run --replicas 3 nope', true)).code, 1);
 });
 
-test('what fits nowhere is explained', async (t) => {
+test('tasks that fit on no node are explained', async (t) => {
   const { run } = await aClient();
   const line = 'service update --dry-run --reserve-cpu 9 --format text web';
   const { out, code } = await run(line);
@@ -114,7 +114,7 @@ test('a plan is written to a file that only its owner can read, and applied late
   const path = join(aFolder(t), 'web.plan');
   const made = await client.run(`service update --replicas 5 --plan-out ${path} web`);
   t.is(made.code, 2);
-  t.regex(made.out, new RegExp(`^To make these changes: tsctl apply ${path}$`, 'm'));
+  t.regex(made.out, new RegExp(`^To apply these changes: tsctl apply ${path}$`, 'm'));
   t.is(statSync(path).mode & 0o777, 0o600);
   const text = readFileSync(path, 'utf8');
   t.like(JSON.parse(text), { format: 1, summary: 'Plan: 1 to change, 2 tasks affected.' });
@@ -129,7 +129,7 @@ test('a plan is written to a file that only its owner can read, and applied late
   t.regex(again.err, /nothing was changed, .*: service web is as planned already/);
 });
 
-test('the plan of a chart is that of its stack; a dry run with errors exits with 1', async (t) => {
+test('a chart is planned like its stack; a dry run with errors exits with 1', async (t) => {
   const client = await aClient();
   const chart = join(import.meta.dirname, '../../charts/web');
   const { out, code } = await client.run(`chart upgrade --install --dry-run site ${chart}`);
@@ -160,7 +160,7 @@ test('a plan for a release that others have upgraded since is outdated', async (
   t.regex(err, /: stack site has changed since revision 1 \(now 2\): make a new plan$/m);
 });
 
-test('files that are no plans are refused', async (t) => {
+test('files that are not plans are rejected', async (t) => {
   const { run } = await aClient();
   const path = join(aFolder(t), 'web.plan');
   const refused = async (text: string): Promise<string> => {
@@ -170,13 +170,13 @@ test('files that are no plans are refused', async (t) => {
     return err;
   };
   t.regex(await refused('services:\n'), /web\.plan is not a plan: /);
-  t.regex(await refused('{}'), /web\.plan is not a plan: make one with --plan-out/);
+  t.regex(await refused('{}'), /web\.plan is not a plan: create one with --plan-out/);
   t.regex(await refused('{"format": 2, "sealed": ""}'), /written by a newer version of Tessera/);
   t.regex(await refused('{"format": 1, "sealed": "AAAA"}'), /the plan is damaged/);
   t.regex((await run('apply /nonexistent/plan')).err, /nonexistent/);
 });
 
-test('text of users is shown as text', (t) => {
+test('control characters in user input do not reach the terminal', (t) => {
   const fields = [{ path: 'env', before: '', after: JSON.stringify(['A=\u001b[2Jx\ny']) }];
   const objects = [{ kind: 2, type: 'service', name: 'web\u001b[1m', fields }];
   const text = planText(ChangePlan.create({ objects, notes: ['\u0007'] } as never));

@@ -1,4 +1,4 @@
-/** `x-tessera` of a volume: the schedule of its backups, with the names of the flags of `tsctl volume update`. */
+/** A volume's `x-tessera`: its backup schedule, with fields named after the flags of `tsctl volume update`. */
 import { stringify } from 'yaml';
 import type { VolumeBackupPolicy } from '#proto';
 import { UsageError } from '../../cli.ts';
@@ -15,13 +15,13 @@ const fields = ['backup-every', 'backup-keep', 'backup-to', 'backup-secret'];
 export const hasExtension = (volume: ComposeVolume): boolean =>
   volume[attribute] !== undefined && volume[attribute] !== null;
 
-/** As written: a secret of the file or of the cluster. */
+/** As written: the name of a secret in the file or in the cluster. */
 export function backupSecretOf({ [attribute]: given }: ComposeVolume): string | undefined {
   const secret = (given as Readonly<Record<string, unknown>> | null | undefined)?.['backup-secret'];
   return typeof secret === 'string' ? secret : undefined;
 }
 
-/** Undefined = the schedule is set by hand. */
+/** Undefined if the file leaves the schedule to be set manually. */
 export function backupsOf(
   context: Context,
   key: string,
@@ -37,10 +37,10 @@ export function backupsOf(
     const { backupEvery, backupSecret = '' } = options;
     if (backupEvery === 'none')
       throw new UsageError(
-        `backup-every: a deployment cannot end the backups: use 'tsctl volume update --backup-every none ${volume.name}'`,
+        `backup-every: a deployment cannot disable backups: use 'tsctl volume update --backup-every none ${volume.name}'`,
       );
     const policy = backupPolicy(options, undefined);
-    // `vault` of the file is `shop_vault` in the cluster.
+    // `vault` in the file is `shop_vault` in the cluster.
     const secret = context.project.secrets?.[backupSecret]?.name;
     return policy === undefined || secret === undefined ? policy : { ...policy, secret };
   });

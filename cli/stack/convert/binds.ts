@@ -1,6 +1,6 @@
 /**
- * Folders and files beside the Compose file. The nodes do not have them: files become configs, and folders that do not exist
- * yet become volumes.
+ * Bind mounts of local files and folders. The nodes do not have them, so files become configs, and folders that do not
+ * exist yet become volumes.
  */
 import { createHash } from 'node:crypto';
 import { ConfigSpec, FileReference, Mount, MountKind, VolumeSpec } from '#proto';
@@ -19,7 +19,7 @@ export interface Bound {
 const nameLengthMax = 64;
 const digestLength = 8;
 
-/** A name that follows from the path, so that the next deployment finds the same object. */
+/** A name derived from the path, so that the next deployment finds the same object. */
 function nameFor(context: ServiceContext, path: string): string {
   const digest = createHash('sha256').update(path).digest('hex').slice(0, digestLength);
   const stem = path
@@ -60,7 +60,7 @@ function volumeFor(context: ServiceContext, path: string, mount: ComposeMount): 
   });
 }
 
-/** `at`: the attribute of the service, for errors. */
+/** `at`: the service attribute, for errors. */
 export function boundOf(context: ServiceContext, at: string, mount: ComposeMount): Bound {
   const { source: path = '', target } = mount;
   const file = context.files.get(path) ?? { kind: 'missing' };
@@ -72,15 +72,15 @@ export function boundOf(context: ServiceContext, at: string, mount: ComposeMount
     case 'missing':
       return { mounts: [volumeFor(context, path, mount)], configs: [] };
     case 'unusable':
-      throw no(`${file.why}: put it into the image, or use a volume`);
+      throw no(`${file.why}: add it to the image, or use a volume`);
     case 'folder': {
       if (file.files?.size === 0) return { mounts: [volumeFor(context, path, mount)], configs: [] };
       if (file.files === undefined)
-        throw no('it is too large for configs: put it into the image, or use a volume');
+        throw no('it is too large for configs: add it to the image, or use a volume');
       // Files that the container changes would be lost.
       if (mount.read_only !== true)
         throw no("add ':ro' if the container only reads it, or use a volume");
-      // Hides what the image has there.
+      // Hides the image's contents at that path, as a bind mount would.
       const cover = Mount.create({ kind: MountKind.TMPFS, target });
       const configs = [...file.files].flatMap(([name, one]) =>
         one.kind === 'file'

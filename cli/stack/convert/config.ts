@@ -1,6 +1,6 @@
 import { ConfigSpec, StackConfig } from '#proto';
 
-/** The template of an empty file: configs without content cannot be stored. */
+/** A template that renders to an empty file, since empty configs cannot be stored. */
 const emptyTemplate = '{{/* an empty file */}}';
 
 export function configWith(spec: ConfigSpec, data: Uint8Array): StackConfig {

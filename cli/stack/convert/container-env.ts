@@ -1,8 +1,8 @@
-const ofCluster = /\{\{[^}]*\.(?:Service|Node|Task)\b/;
+const clusterTemplate = /\{\{[^}]*\.(?:Service|Node|Task)\b/;
 
-/** Braces are text, which applications have their own uses for, unless they ask for the service, node or task. */
+/** Escapes braces, which applications use for their own purposes, unless the value refers to the service, node or task. */
 const literal = (value: string): string =>
-  ofCluster.test(value) ? value : value.replaceAll('{{', '{{"{{"}}');
+  clusterTemplate.test(value) ? value : value.replaceAll('{{', '{{"{{"}}');
 
 /** Variables without a value stay unset. */
 export const variablesOf = (given: Readonly<Record<string, string | null>> = {}): string[] =>

@@ -45,7 +45,7 @@ function imageOf(context: ServiceContext): string {
     : refused(context, 'build: add an image name, then build and push it');
 }
 
-/** Empty lists mean the image's in a container, but nothing in a Compose file. */
+/** An empty list means "use the image's" in a container spec, but "none" in a Compose file. */
 function programOf({
   key,
   service: { entrypoint, command },
@@ -55,7 +55,7 @@ function programOf({
     return { command, args: [] };
   const emptied = entrypoint === null ? 'command' : 'entrypoint';
   if ((entrypoint ?? command)?.length === 0)
-    warnings.add(`services.${key}.${emptied}: an empty one cannot replace that of the image`);
+    warnings.add(`services.${key}.${emptied}: an empty value cannot override the image's`);
   return { command: entrypoint ?? [], args: command ?? [] };
 }
 

@@ -7,10 +7,10 @@ import { variablesOf } from './container-env.ts';
 import type { ServiceContext } from './context.ts';
 import { guestsOf } from './guests.ts';
 
-/** Container names have fewer characters than services. */
+/** Container names allow fewer characters than service names. */
 const containerName = (key: string): string => key.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
 
-/** A container of `pre_start`. Its program, user and folder are those of the image, unless the file says otherwise. */
+/** A `pre_start` container. Its command, user and working directory default to the image's. */
 function initContainerOf(main: ContainerSpec, hook: ComposeHook, at: number): ContainerSpec {
   return ContainerSpec.create({
     name: `init-${at + 1}`,

@@ -1,16 +1,16 @@
-/** What the parts of the conversion of a Compose project share. */
+/** State shared by all steps of converting a Compose project. */
 import type { StackConfig, VolumeSpec } from '#proto';
 import { UsageError } from '../../cli.ts';
 import type { ComposeProject, ComposeService } from '../../compose/model.ts';
 import type { LocalFile } from '../local-file.ts';
 
-/** What a project refers to on the machine of the user. */
+/** What a project refers to on the user's machine. */
 export interface Sources {
   /** By absolute path; see `neededPaths`. */
   readonly files: ReadonlyMap<string, LocalFile>;
-  /** Variables of the project, for secrets and configs with `environment`. */
+  /** The project's variables, for secrets and configs with `environment`. */
   readonly env: ReadonlyMap<string, string>;
-  /** Whether a bind was written relative to the project, so that it means the machine of the user. */
+  /** Whether a bind source was written as a relative path, and so refers to the user's machine. */
   readonly isLocal: (path: string) => boolean;
 }
 
@@ -22,7 +22,7 @@ export interface Context extends Sources {
   readonly warnings: Set<string>;
 }
 
-/** A service of the project while it is converted. */
+/** The service being converted. */
 export interface ServiceContext extends Context {
   readonly key: string;
   readonly service: ComposeService;
@@ -32,13 +32,13 @@ export const stackLabel = 'com.docker.stack.namespace';
 
 export const objectName = ({ project }: Context, key: string): string => `${project.name}_${key}`;
 
-/** Names of services have no dots. Others on its networks find it under its key, which may have some. */
+/** Service names cannot contain dots. On its networks a service is still reachable by its key, which can. */
 export const serviceName = (context: Context, key: string): string =>
   objectName(context, key.replaceAll('.', '-'));
 
 type Pairs = Readonly<Record<string, string>>;
 
-/** In the order in which the managers store them, so that differences are real ones. */
+/** Sorted as the managers store them, to avoid spurious differences. */
 export const sorted = (pairs: Pairs): Pairs =>
   Object.fromEntries(Object.entries(pairs).sort(([a], [b]) => (a < b ? -1 : 1)));
 

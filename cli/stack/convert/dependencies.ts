@@ -11,8 +11,8 @@ const conditions: Readonly<Record<ComposeDependency['condition'], DependencyCond
 };
 
 /**
- * Also those of its guests. Services that the project does not have are those of disabled profiles, which a file must not
- * require.
+ * Includes the dependencies of the service's guests. Services missing from the project belong to inactive profiles, and
+ * can only be optional dependencies.
  */
 export function dependenciesOf(context: ServiceContext): readonly ServiceDependency[] {
   const { project, key, service } = context;

@@ -1,5 +1,5 @@
 import { parseDuration } from '../../flags/parse/duration.ts';
 
-/** Milliseconds of a duration of a Compose file; undefined if it has none. */
+/** Converts a Compose duration to milliseconds; undefined if it is not set. */
 export const msOf = (at: string, text: string | undefined): number | undefined =>
   text === undefined ? undefined : parseDuration(at, text);

@@ -1,4 +1,4 @@
-/** `x-tessera` of a service: settings that Compose files have no words for, with the names of service files. */
+/** A service's `x-tessera`: settings that Compose has no attribute for, named as in service files. */
 import { stringify } from 'yaml';
 import { GlobalJobMode, ReplicatedJobMode } from '#proto';
 import type { ServiceSpec } from '#proto';
@@ -14,7 +14,7 @@ import type { ServiceContext } from './context.ts';
 
 export const attribute = 'x-tessera';
 
-/** What Compose has attributes for stays there. */
+/** Settings that Compose has attributes for must use those. */
 const headings: readonly FlagHeading[] = [
   ...(['Health', 'Resources', 'Placement', 'Restarts', 'Updates', 'Rollbacks', 'Jobs'] as const),
 ];
@@ -34,7 +34,7 @@ const names = {
   'anti-affinity': /^(\d+:)?([^@=]+)(@.*)$/,
 };
 
-/** `db` of the file is `shop_db` in the cluster. */
+/** `db` in the file is `shop_db` in the cluster. */
 function withFullNames(context: ServiceContext, flags: Flags): Flags {
   const changed = Object.entries(names).flatMap(([field, pattern]) => {
     const key = optionKey(`--${field}`);
@@ -63,7 +63,7 @@ function asJob(spec: ServiceSpec): ServiceSpec {
   return { ...spec, mode: { kind: 'replicatedJob', replicatedJob } };
 }
 
-/** Adds the path of the attribute to errors, whose lines are those of a text that the user has not written. */
+/** Prefixes errors with the attribute path, and drops their line numbers, which refer to generated text. */
 export function located<T>(at: string, read: () => T): T {
   try {
     return read();

@@ -21,11 +21,15 @@ function contentOf(context: Context, at: string, given: ComposeConfig): Uint8Arr
   const file = context.files.get(path);
   if (file?.kind === 'file') return file.data;
   const why =
-    file?.kind === 'unusable' ? file.why : file?.kind === 'folder' ? 'is a folder' : 'no such file';
+    file?.kind === 'unusable'
+      ? file.why
+      : file?.kind === 'folder'
+        ? 'is a directory'
+        : 'no such file';
   throw new UsageError(`${at}.file: ${path}: ${why}`);
 }
 
-/** Driver of templates in the content; only one is known. */
+/** The template driver for the content; only golang is supported. */
 function templateDriverOf(at: string, { template_driver: driver = '' }: ComposeConfig): string {
   if (driver === '' || driver === 'golang') return driver;
   throw new UsageError(`${at}.template_driver: '${driver}' is not supported: use golang`);
@@ -70,7 +74,7 @@ function referenceOf(
   const at = `${kind}[${index}]`;
   return FileReference.create({
     source: object?.name ?? source,
-    // The object has another name than the file that the application looks for.
+    // The object's name differs from the file name that the application expects.
     target: target ?? source,
     uid: idOf(context, `${at}.uid`, uid),
     gid: idOf(context, `${at}.gid`, gid),

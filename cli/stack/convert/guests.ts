@@ -1,16 +1,16 @@
 /**
- * Services with `network_mode: service:NAME`: they share the network of another one, so they are containers in its tasks, not
- * services of their own.
+ * Guests: services with `network_mode: service:NAME`. They share another service's network namespace, so they run as
+ * containers in its tasks rather than as separate services.
  */
 import type { ComposeProject, ComposeService } from '../../compose/model.ts';
 import { refused } from './context.ts';
 
-/** "vpn" of "service:vpn". */
+/** Returns "vpn" for "service:vpn". */
 export function hostKeyOf({ network_mode: mode = '' }: ComposeService): string | undefined {
   return mode.startsWith('service:') ? mode.slice('service:'.length) : undefined;
 }
 
-/** By key. */
+/** The guests of service `key`, with their keys. */
 export function guestsOf(
   { services }: ComposeProject,
   key: string,
@@ -30,9 +30,10 @@ export function checkGuests({ services }: ComposeProject): void {
     if (hostKey === undefined) continue;
     const host = Object.hasOwn(services, hostKey) ? services[hostKey] : undefined;
     const no = (why: string): Error => refused({ key }, `network_mode: service:${hostKey}: ${why}`);
-    if (host === undefined) throw no('there is no such service');
-    if (hostKeyOf(host) !== undefined) throw no('it has no network of its own: name its service');
+    if (host === undefined) throw no('no such service');
+    if (hostKeyOf(host) !== undefined)
+      throw no("that service shares another service's network: name that one instead");
     if (service.deploy?.replicas !== undefined && service.deploy.replicas !== 1)
-      throw no('the number of replicas is that of the other service: omit it');
+      throw no('the replica count comes from that service: omit deploy.replicas');
   }
 }

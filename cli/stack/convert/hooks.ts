@@ -1,4 +1,4 @@
-/** Commands around the start and stop of a container. */
+/** A container's post-start and pre-stop hooks. */
 import { LifecycleHook } from '#proto';
 import type { ContainerSpec } from '#proto';
 import { variablesOf } from './container-env.ts';

@@ -1,4 +1,4 @@
-/** Whether a service runs forever or to completion, how often, and how it is restarted and updated. */
+/** Whether a service is long-running or a job, its replica count, and how it is restarted and updated. */
 import { FailureAction, GlobalJobMode, GlobalMode, JobConfig, ReplicatedJobMode } from '#proto';
 import { ReplicatedMode, RestartCondition, RestartPolicy, UpdateConfig, UpdateOrder } from '#proto';
 import type { ServiceSpec } from '#proto';
@@ -10,7 +10,7 @@ import { msOf } from './durations.ts';
 
 const attemptsMax = 1_000_000;
 
-/** Conditions under which others wait for the service. */
+/** The `depends_on` conditions that other services have on this one. */
 const awaited = ({ project }: Context, key: string): ReadonlySet<string> =>
   new Set(
     Object.values(project.services).flatMap(({ depends_on: needs = {} }) => {
@@ -56,7 +56,7 @@ export function modeOf(context: ServiceContext): ServiceSpec['mode'] {
     : { kind: 'replicated', replicated: ReplicatedMode.create({ replicas }) };
 }
 
-/** As in Compose, the first failure counts unless the file asks for restarts. */
+/** As in Compose, the first failure is final unless the file asks for restarts. */
 export function jobOf(context: ServiceContext): JobConfig | undefined {
   if (!isOneShot(context)) return undefined;
   const { deploy, restart = 'no' } = context.service;
@@ -70,7 +70,7 @@ export function jobOf(context: ServiceContext): JobConfig | undefined {
   return count === undefined ? undefined : JobConfig.create({ backoffLimit: count });
 }
 
-/** 3 of "on-failure:3". */
+/** Returns 3 for "on-failure:3". */
 function attemptsOf({ key, service }: ServiceContext): number | undefined {
   const count = service.restart?.split(':')[1];
   return count === undefined

@@ -7,7 +7,7 @@ import { boundOf } from './binds.ts';
 import type { Bound } from './binds.ts';
 import { refused } from './context.ts';
 import type { ServiceContext } from './context.ts';
-import { isOfNodes } from './volumes.ts';
+import { isLocalVolume } from './volumes.ts';
 
 const none: Bound = { mounts: [], configs: [] };
 const dockerSocket = '/var/run/docker.sock';
@@ -28,7 +28,7 @@ function namedVolume(context: ServiceContext, at: string, mount: ComposeMount): 
   const name = volume?.name ?? source;
   if (volume?.external === true)
     return Mount.create({ ...base, kind: MountKind.VOLUME, source: name, isExisting: true });
-  const kind = isOfNodes(project, source) ? MountKind.VOLUME : MountKind.CLUSTER;
+  const kind = isLocalVolume(project, source) ? MountKind.VOLUME : MountKind.CLUSTER;
   return Mount.create({ ...base, kind, source: name });
 }
 
@@ -41,7 +41,7 @@ function tmpfs(target: string, sizeBytes: number, mode: number): Mount {
   });
 }
 
-/** `at`: the attribute of the service, for errors. */
+/** `at`: the service attribute, for errors. */
 function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Bound {
   const { type, source = '', target } = mount;
   switch (type) {
@@ -98,19 +98,19 @@ function shortTmpfs({ key, warnings }: ServiceContext, text: string, index: numb
   );
 }
 
-/** Keys of services in `volumes_from`: "db", "db:ro". Their mounts are shared, so their volumes are, too. */
+/** Mounts from the services in `volumes_from` ("db", "db:ro"). Copying the mounts shares their volumes. */
 function borrowed(context: ServiceContext): readonly ComposeMount[] {
   return (context.service.volumes_from ?? []).flatMap((text) => {
     const [key = '', mode] = text.split(':');
     const other = context.project.services[key];
     if (other === undefined)
-      throw refused(context, `volumes_from: '${text}' is not a service of this file`);
+      throw refused(context, `volumes_from: '${text}' is not a service in this file`);
     const mounts = other.volumes ?? [];
     return mode === 'ro' ? mounts.map((mount) => ({ ...mount, read_only: true })) : mounts;
   });
 }
 
-/** Mounts, and the configs that binds of files become. */
+/** Mounts, and the configs that bind-mounted files become. */
 export function mountsOf(context: ServiceContext): Bound {
   const { volumes = [], tmpfs: short = [], shm_size: shm } = context.service;
   const targets = new Set(volumes.map(({ target }) => target));

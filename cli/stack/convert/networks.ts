@@ -1,4 +1,4 @@
-/** Networks of the stack, and how services are attached to them. */
+/** The stack's networks, and how services attach to them. */
 import { DnsConfig, NetworkAttachmentConfig, NetworkSpec, SubnetConfig } from '#proto';
 import { UsageError } from '../../cli.ts';
 import { parseBoolean } from '../../flags/parse/key-value.ts';
@@ -14,21 +14,21 @@ import { refused, stackLabels } from './context.ts';
 import type { Context, ServiceContext } from './context.ts';
 
 const mtuOption = 'com.docker.network.driver.mtu';
-/** Networks across all nodes, whatever they are called in the file. */
+/** Drivers that all map to a cluster-wide network. */
 const clusterDrivers = ['', 'overlay', 'bridge', 'default'];
 
-/** The names of the nodes' own networks, which a file can use as external ones. */
+/** Node-local networks, which a file can use as external networks. */
 const isNodeNetwork = ({ name, external }: ComposeNetwork): boolean =>
   external === true && ['host', 'none', 'bridge'].includes(name);
 
-/** The network that `network_mode` names: `bridge` is that of the project. */
+/** The network that `network_mode` names; `bridge` means the project's default network. */
 function namedNetwork({ network_mode: mode, networks }: ComposeService): string | undefined {
   if (mode === undefined || networks !== undefined) return undefined;
   if (['host', 'none'].includes(mode) || mode.includes(':')) return undefined;
   return ['bridge', 'default', ''].includes(mode) ? 'default' : mode;
 }
 
-/** The project with `networks` instead of a `network_mode` that names one. */
+/** Rewrites each `network_mode` that names a network as `networks`. */
 export function withNamedNetworks(project: ComposeProject): ComposeProject {
   const services: Record<string, ComposeService> = { ...project.services };
   const networks: Record<string, ComposeNetwork> = { ...project.networks };
@@ -74,7 +74,7 @@ export function networksOf(context: Context): readonly NetworkSpec[] {
   return changeAll(own, ([key, network]) => networkOf(context, key, network));
 }
 
-/** Names of the service on a network, besides its own. */
+/** The service's aliases on a network. */
 function aliasesOf(
   { key, service, project }: ServiceContext,
   networkKey: string,
@@ -90,7 +90,7 @@ function aliasesOf(
         })
       : [],
   );
-  // On a network of several stacks, `db` could be any of their databases.
+  // On a network shared by several stacks, `db` could be any of their databases.
   const own = isShared ? [] : [key, ...linked];
   const all = [...own, ...(containerName === undefined ? [] : [containerName])];
   return [...new Set([...all, ...(given?.aliases ?? [])])];
@@ -111,7 +111,7 @@ function attachmentOf(
   if (address !== undefined && replicas > 1)
     throw refused(
       context,
-      `networks.${networkKey}: ${address} is one address for ${replicas} replicas: omit it`,
+      `networks.${networkKey}: ${replicas} replicas cannot share the address ${address}: omit it`,
     );
   return NetworkAttachmentConfig.create({
     network: name,
@@ -136,17 +136,17 @@ export function dnsOf({ service }: ServiceContext): DnsConfig | undefined {
     : DnsConfig.create({ nameservers: dns, search, options });
 }
 
-const nodeWord = 'host-gateway';
+const hostGateway = 'host-gateway';
 
-/** `HOST=ADDRESS` as `HOST:ADDRESS`. */
+/** Converts `HOST=ADDRESS` to `HOST:ADDRESS`. */
 export function hostsOf({ key, service, warnings }: ServiceContext): readonly string[] {
   const isOnNode = service.network_mode === 'host';
   return (service.extra_hosts ?? []).flatMap((line) => {
     const [name = '', address = ''] = line.split('=');
-    if (address !== nodeWord) return [`${name}:${address.replace(/^\[(.*)\]$/, '$1')}`];
+    if (address !== hostGateway) return [`${name}:${address.replace(/^\[(.*)\]$/, '$1')}`];
     if (isOnNode) return [`${name}:127.0.0.1`];
     warnings.add(
-      `services.${key}.extra_hosts: ${name} is left out: tasks cannot connect to their node, unless with network_mode: host`,
+      `services.${key}.extra_hosts: ${name} is ignored: tasks can reach their node only with network_mode: host`,
     );
     return [];
   });

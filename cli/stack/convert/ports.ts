@@ -29,7 +29,7 @@ function portOf(context: ServiceContext, port: ComposePort, index: number): Port
   });
 }
 
-/** Containers with the network of their node need no published ports. */
+/** Containers on the host network need no published ports. */
 export function endpointOf(context: ServiceContext): EndpointSpec | undefined {
   const { service } = context;
   const isOwn = service.network_mode === 'host' || service.network_mode === 'none';

@@ -4,7 +4,7 @@ import type { ServiceContext } from './context.ts';
 
 const nanoOf = (cpus: number): number => Math.round(cpus * 1e9);
 
-/** A file that limits processor time by quota and period means a number of processors. */
+/** Converts a CPU quota and period to a number of CPUs. */
 function cpusOf({ service }: ServiceContext): number {
   const { cpus = 0, cpu_quota: quota = 0, cpu_period: period = 100_000 } = service;
   return cpus > 0 || quota <= 0 ? cpus : quota / period;
@@ -17,7 +17,7 @@ function resourcesOf(
   const generic = (given.generic_resources ?? []).flatMap(({ discrete_resource_spec: one }) =>
     one === undefined ? [] : [[one.kind, one.value] as const],
   );
-  // -1 is unlimited, as 0 here.
+  // Compose's -1 means unlimited, which is 0 here.
   return Resources.create({
     cpuNano: nanoOf(given.cpus ?? own.cpus ?? 0),
     memoryBytes: Math.max(0, Number(given.memory ?? own.memory ?? 0)),

@@ -1,4 +1,4 @@
-/** Converts a Compose project to a stack. Does no I/O: what the project refers to is read before. */
+/** Converts a Compose project to a stack. Does no I/O: referenced files are read beforehand. */
 import { StackSpec } from '#proto';
 import type { ComposeProject } from '../../compose/model.ts';
 import { changeAll } from '../../compose/problem.ts';

@@ -1,4 +1,4 @@
-/** Volumes of the stack. Their data follows the services that use them. */
+/** The stack's volumes. Their data follows the services that use them. */
 import { VolumeSpec } from '#proto';
 import { UsageError } from '../../cli.ts';
 import type { ComposeProject, ComposeVolume } from '../../compose/model.ts';
@@ -7,14 +7,14 @@ import { backupsOf, hasExtension } from './backups.ts';
 import { stackLabels } from './context.ts';
 import type { Context } from './context.ts';
 
-/** As in `db-{{.Task.Slot}}`: the tasks make the volumes, each its own. */
+/** As in `db-{{.Task.Slot}}`: each task creates its own volume. */
 const isTemplate = ({ name }: ComposeVolume): boolean => name.includes('{{');
 
-/** Names that are known only when the task has a node. */
+/** Template fields that are known only once the task is assigned to a node. */
 const nodeNames = /\.(?:Node\.|Task\.(?:ID|Name)\b)/;
 
-/** Whether each node has a folder of its own: a service on every node cannot follow one. */
-export function isOfNodes(project: ComposeProject, key: string): boolean {
+/** Whether this is a local volume on each node: a global service cannot follow a single cluster volume. */
+export function isLocalVolume(project: ComposeProject, key: string): boolean {
   const volume = project.volumes?.[key];
   if (volume !== undefined && isTemplate(volume) && nodeNames.test(volume.name)) return true;
   const { driver_opts: options = {} } = volume ?? {};
@@ -30,7 +30,7 @@ export function isOfNodes(project: ComposeProject, key: string): boolean {
 
 function volumeOf(context: Context, key: string, volume: ComposeVolume): VolumeSpec {
   const { driver = 'local', driver_opts: options = {} } = volume;
-  // Never storage other than what the file asks for.
+  // Never substitute different storage for what the file asks for.
   if (driver !== 'local' && driver !== 'default')
     throw new UsageError(
       `volumes.${key}.driver: '${driver}' is not supported: use local, with driver_opts for NFS`,
@@ -44,7 +44,7 @@ function volumeOf(context: Context, key: string, volume: ComposeVolume): VolumeS
   });
 }
 
-/** Schedules without effect, because the deployment does not make the volume. */
+/** Warns about backup schedules that have no effect because the deployment does not create the volume. */
 function warnOfBackups({ project, warnings }: Context): void {
   for (const [key, volume] of Object.entries(project.volumes ?? {})) {
     const why =
@@ -52,7 +52,7 @@ function warnOfBackups({ project, warnings }: Context): void {
         ? 'external volumes'
         : isTemplate(volume)
           ? 'a template in the name'
-          : isOfNodes(project, key)
+          : isLocalVolume(project, key)
             ? 'volumes of global services'
             : '';
     if (why !== '' && hasExtension(volume))
@@ -60,7 +60,7 @@ function warnOfBackups({ project, warnings }: Context): void {
   }
 }
 
-/** Tasks make these volumes, from their names alone. */
+/** Tasks create these volumes from the name alone. */
 function checkTemplate({ warnings }: Context, key: string, volume: ComposeVolume): void {
   if (Object.keys(volume.driver_opts ?? {}).length > 0)
     throw new UsageError(
@@ -70,7 +70,7 @@ function checkTemplate({ warnings }: Context, key: string, volume: ComposeVolume
     warnings.add(`volumes.${key}.labels: no effect with a template in the name`);
 }
 
-/** Those that exist before the tasks. */
+/** The volumes that are created before any task starts. */
 export function volumesOf(context: Context): readonly VolumeSpec[] {
   warnOfBackups(context);
   return changeAll(
@@ -78,7 +78,7 @@ export function volumesOf(context: Context): readonly VolumeSpec[] {
     ([key, volume]) => {
       const spec = volumeOf(context, key, volume);
       if (isTemplate(volume)) checkTemplate(context, key, volume);
-      return isTemplate(volume) || isOfNodes(context.project, key) ? [] : [spec];
+      return isTemplate(volume) || isLocalVolume(context.project, key) ? [] : [spec];
     },
   ).flat();
 }

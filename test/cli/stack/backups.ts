@@ -1,4 +1,4 @@
-/** Schedules of backups in Compose files. */
+/** Backup schedules in Compose files. */
 import test from 'ava';
 import type { ComposeVolume } from '#cli/compose/model';
 import { stackSpecOf } from '#cli/stack/convert/stack-spec';
@@ -21,7 +21,7 @@ function convert(
   return stackSpecOf(project, { files: new Map(), env: new Map(), isLocal: () => false });
 }
 
-test('x-tessera of a volume is the schedule of its backups', (t) => {
+test("a volume's x-tessera sets its backup schedule", (t) => {
   const backupOf = ({ spec }: ConvertedStack): unknown => spec.volumes[0]?.backup;
   const inStore = { periodMs: 86_400_000, keep: 7, url: 's3://b/shop', secret: 'vault' };
   t.like(backupOf(convert(schedule)), inStore);
@@ -32,7 +32,7 @@ test('x-tessera of a volume is the schedule of its backups', (t) => {
   t.is(backupOf(convert(undefined)), undefined);
 });
 
-test('the secret of the backups belongs to the stack', (t) => {
+test('the backup secret belongs to the stack', (t) => {
   const secrets = { vault: { name: 'shop_vault' }, other: { name: 'shop_other' } };
   const service = { image: 'db:1', command: null, entrypoint: null };
   const mount = { type: 'volume', source: 'db', target: '/data' } as const;
@@ -45,7 +45,7 @@ test('the secret of the backups belongs to the stack', (t) => {
   t.deepEqual(Object.keys(used.secrets ?? {}), ['vault']);
 });
 
-test('a schedule without effect is a warning', (t) => {
+test('a schedule that has no effect causes a warning', (t) => {
   const { warnings } = convert(schedule, { external: true });
   t.deepEqual(warnings, ['volumes.db.x-tessera: no effect with external volumes']);
 });

@@ -52,10 +52,10 @@ const aStack = (state: StackState): Stack =>
 const aRevision = (state: StackState, init: Partial<StackStatus> = {}): StackRevisionInfo =>
   StackRevisionInfo.create({ number: 2, createdAtMs: startMs, status: aStatus(state, init) });
 
-/** A daemon with one service. The deployment has ended when it has been asked for some times. */
+/** A daemon with one service. The deployment finishes after it has been polled a few times. */
 function aDaemon(end: StackRevisionInfo, task: Task = aTask(TaskState.RUNNING)): FakeDaemon {
   const begin = aRevision(StackState.DEPLOYING, { finishedAtMs: 0 });
-  // Enough for the tasks to be read meanwhile.
+  // Enough polls for the tasks to be read in the meantime.
   const answers = Array.from({ length: 5 }, () => begin);
   const events = [
     WatchEvent.create({ object: { kind: 'service', service: web } }),
@@ -144,7 +144,7 @@ test('a failed deployment names the service, and shows its last output', async (
   t.regex(err, /^Last output of shop_web\.1:\n {2}no database at db:5432$/m);
   t.regex(
     err,
-    /^tsctl: stack shop not deployed: service shop_web failed: task shop_web\.1: exit code 3; what ran before is restored$/m,
+    /^tsctl: stack shop not deployed: service shop_web failed: task shop_web\.1: exit code 3; the previous version was restored$/m,
   );
   t.like(daemon.requests[0]?.request, { isImageUpdated: false, isImageUnresolved: true });
 });
@@ -166,7 +166,7 @@ test('--detach and Ctrl-C leave the deployment running', async (t) => {
   t.regex(out, /continues in the background\.\nUse 'tsctl stack ps shop' to check progress/);
 });
 
-test('a deployment whose managers cannot be reached for long continues, and the error says so', async (t) => {
+test('if the managers stay unreachable, the error says that the deployment continues', async (t) => {
   const folder = await folderWith(t, { 'compose.yaml': 'services: {web: {image: "app:2"}}' });
   let asked = 0;
   const daemon = aDaemon(aRevision(StackState.DEPLOYED)).on(
@@ -186,7 +186,7 @@ test('a deployment whose managers cannot be reached for long continues, and the 
   );
 });
 
-test('rm waits until the stack is gone, and keeps volumes unless told otherwise', async (t) => {
+test('rm waits until the stack is removed, and keeps volumes by default', async (t) => {
   let asked = 0;
   const daemon = new FakeDaemon()
     .on(ControlService.removeStack, () => RemoveStackResponse.create({ id: 'stack1' }))
@@ -201,7 +201,7 @@ test('rm waits until the stack is gone, and keeps volumes unless told otherwise'
   t.like(daemon.requests.at(-1)?.request, { removesVolumes: true });
 });
 
-test('Ctrl-C does not stop the removal, and is no error of a file', async (t) => {
+test('Ctrl-C does not stop the removal, and is not reported as a file error', async (t) => {
   const interrupt = new AbortController();
   const daemon = new FakeDaemon()
     .on(ControlService.removeStack, () => RemoveStackResponse.create({ id: 'stack1' }))
@@ -284,7 +284,7 @@ test('history, diff and rollback use the revisions', async (t) => {
   t.deepEqual(request, { ref: 'shop', toRevision: 1 });
 });
 
-test('logs of several services are joined by time', async (t) => {
+test('logs of several services are merged by time', async (t) => {
   const second = Service.create({
     id: 's2',
     spec: ServiceSpec.create({ name: 'shop_db', labels }),
@@ -309,7 +309,7 @@ test('config prints the table of supported attributes', async (t) => {
   t.regex(out, /^services\.\*\.provider +refused +/m);
 });
 
-test('config also prints what a cluster cannot run, and the reason', async (t) => {
+test('config prints a project that a cluster cannot run, and the reason', async (t) => {
   const folder = await folderWith(t, {
     'compose.yaml': 'services: {a: {image: "a:1", gpus: all}}',
   });
@@ -321,7 +321,7 @@ test('config also prints what a cluster cannot run, and the reason', async (t) =
   t.regex(err, /compose\.yaml:1:36: services\.a\.gpus: not supported/);
 });
 
-test('what a cluster cannot run is located in its list', async (t) => {
+test('an unsupported list item is reported with its own location', async (t) => {
   const cases = {
     'volumes: [/a:/a, {type: image, source: b, target: /b}]':
       '22: services.a.volumes[1]: type image',
@@ -340,7 +340,7 @@ test('what a cluster cannot run is located in its list', async (t) => {
   }
 });
 
-test('everything that a cluster cannot run is named at once, one line each', async (t) => {
+test('all unsupported attributes are reported together, one line each', async (t) => {
   const config = async (text: string): Promise<readonly (readonly string[])[]> => {
     const folder = await folderWith(t, { 'compose.yaml': text, 'src/a.js': 'a' });
     const file = ['-c', join(folder, 'compose.yaml')];
@@ -373,7 +373,7 @@ volumes: {data: {driver: ceph}}
   ]);
 });
 
-test('what only services of other profiles use is neither needed nor created', async (t) => {
+test('objects used only by inactive profiles are neither required nor created', async (t) => {
   const folder = await folderWith(t, {
     'compose.yaml': `
 services:
@@ -422,7 +422,7 @@ test('images with build are only built by a deployment, after everything else is
   t.deepEqual(names, { code: 0, out: 'db:1\nshop-web\n', err: '' });
   const { code, err } = await tsctl(daemon, ['stack', 'deploy', ...file], options);
   t.is(code, 1);
-  t.regex(err, /^tsctl: warning: service db: image db:1 is used as it is in the registry/);
+  t.regex(err, /^tsctl: warning: service db: using image db:1 from the registry/);
   t.regex(err, /no builder for images/);
   const mounting = service.replace('"db:1"', '"db:1", volumes: ["x:/x"]');
   await writeFile(join(folder, 'compose.yaml'), `${mounting}\nvolumes: {x: {driver: ceph}}`);

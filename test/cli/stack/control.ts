@@ -7,7 +7,7 @@ import { ControlService } from '#proto';
 import { aCall, makeTestControl } from '#test/_support/control';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 
-/** As `docker stack` takes it, with all that such files usually have. */
+/** A typical file for `docker stack`, with everything that such files usually contain. */
 const swarmFile = `
 version: "3.8"
 services:
@@ -61,7 +61,7 @@ secrets: { key: { file: ./key.txt } }
 configs: { motd: { file: ./motd.txt } }
 `;
 
-test('an old Swarm file is accepted, and has no difference to itself', async (t) => {
+test('an old Swarm file is accepted, and shows no diff against itself', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'stack-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const file = join(folder, 'stack.yaml');

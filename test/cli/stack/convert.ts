@@ -1,4 +1,4 @@
-/** Compose projects in their normal form as stacks. */
+/** Converts Compose projects in normal form to stacks. */
 import test from 'ava';
 import { DependencyCondition, EndpointMode, FailureAction, MountKind, Protocol } from '#proto';
 import {
@@ -63,7 +63,7 @@ const text = (content: string, isExecutable = false): LocalFile => ({
   isExecutable,
 });
 
-test('commands around the start and stop', (t) => {
+test('post_start and pre_stop become lifecycle hooks', (t) => {
   const hook = { command: ['./drain', '-x'], user: 'app', working_dir: '/srv' };
   const main = one({
     post_start: [{ command: ['touch', '/up'] }],
@@ -106,7 +106,7 @@ test('a service has the name, labels and networks of its stack', (t) => {
   );
 });
 
-test('on networks of others a service has no short name', (t) => {
+test('a service has no short alias on external networks', (t) => {
   const networks = {
     default: { name: 'shop_default', ipam: {} },
     proxy: { name: 'traefik', ipam: {}, external: true },
@@ -122,7 +122,7 @@ test('on networks of others a service has no short name', (t) => {
   t.is(convert(aProject({ web: aService() }, { networks })).spec.networks.length, 1);
 });
 
-test('a link is another name of its target', (t) => {
+test('a link is an alias for its target', (t) => {
   const { spec } = convert(aProject({ db: aService(), web: aService({ links: ['db:store'] }) }));
   t.deepEqual(spec.services[0]?.task?.networks[0]?.aliases, ['db', 'store']);
 });
@@ -150,7 +150,7 @@ test('ports keep their address, and a random one stays random', (t) => {
   t.like(own.task?.networks[0], { network: 'host', aliases: [] });
 });
 
-test('network_mode can name a network; bridge is that of the project', (t) => {
+test("network_mode can name a network; bridge means the project's default network", (t) => {
   const service = (mode: string): ComposeService => {
     const { networks: _, ...bare } = aService({ network_mode: mode });
     return bare;
@@ -201,7 +201,7 @@ test('named volumes follow their service, unless each node needs one', (t) => {
   );
 });
 
-test('with a template in its name a volume is one for each replica, or for each node', (t) => {
+test('a templated volume name gives one volume per replica or per node', (t) => {
   const mounts = [{ type: 'volume', source: 'data', target: '/data' }] as const;
   const convertNamed = (name: string, init = {}): ConvertedStack['spec'] => {
     const volumes = { data: { name, ...init } };
@@ -283,7 +283,7 @@ test('a folder with files is sent only if the container cannot change it', (t) =
   t.like(container?.mounts[0], { kind: MountKind.TMPFS, target: '/c' });
 });
 
-test('a volume without a name causes a warning, since docker compose keeps its data', (t) => {
+test('an anonymous volume causes a warning, since docker compose keeps its data', (t) => {
   const volumes = [{ type: 'volume', target: '/data' }] as const;
   t.deepEqual(convert(aProject({ db: aService({ volumes }) })).warnings, [
     'services.db.volumes[0]: /data is empty in each new task: name the volume to keep its data',
@@ -356,7 +356,7 @@ test('restart "no" is a job, but not for a server', (t) => {
   });
 });
 
-test('what others wait for to complete is a job', (t) => {
+test('a service that others wait on to complete is a job', (t) => {
   const needs = {
     migrate: { condition: 'service_completed_successfully', required: true },
     db: { condition: 'service_healthy', required: false, restart: true },
@@ -382,7 +382,7 @@ test('what others wait for to complete is a job', (t) => {
   ]);
 });
 
-test('deploy: and its older twins mean the same', (t) => {
+test('deploy: and the equivalent legacy attributes mean the same', (t) => {
   const limits = { cpus: 0.5, memory: '67108864', pids: 50 };
   const deploy = { replicas: 2, resources: { limits }, placement: {} };
   const { cpus, memory: mem_limit, pids: pids_limit } = limits;
@@ -475,7 +475,7 @@ test('errors in x-tessera name the service', (t) => {
   });
 });
 
-test('a service in the network of another one is a container in its tasks', (t) => {
+test("a service that shares another's network is a container in its tasks", (t) => {
   const vpn = aService({ image: 'gluetun', depends_on: { dns: started } });
   const torrent = aService({
     image: 'torrent',
@@ -505,10 +505,10 @@ test('a service in the network of another one is a container in its tasks', (t) 
     .services;
   t.like(first?.task?.initContainers[0], { name: 'vpn', isSidecar: true });
   t.is(first?.task?.containers[0]?.name, 'torrent');
-  t.throws(() => convert(aProject({ torrent })), { message: /there is no such service/ });
+  t.throws(() => convert(aProject({ torrent })), { message: /: no such service/ });
 });
 
-test('lists and service update mean the container of the service, also if others wait for it', (t) => {
+test('lists and service update refer to the main container, even if others wait for it', (t) => {
   const torrent = aService({
     image: 'torrent',
     network_mode: 'service:vpn',
@@ -525,7 +525,7 @@ test('lists and service update mean the container of the service, also if others
   t.is(updated.task?.containers[0]?.image, 'torrent');
 });
 
-test('pre_start gives arguments to the image of the service or another one', (t) => {
+test("pre_start passes arguments to the service's image or to another one", (t) => {
   const pre_start = [
     { command: ['migrate'], environment: { STEP: '1' } },
     { command: ['-R', '5', '/data'], image: 'chown:1' },
@@ -536,7 +536,7 @@ test('pre_start gives arguments to the image of the service or another one', (t)
   t.like(task?.initContainers[1], { image: 'chown:1', args: ['-R', '5', '/data'], user: '' });
 });
 
-test('braces in variables are text, unless they name the service, node or task', (t) => {
+test('braces in variables are literal, unless they name the service, node or task', (t) => {
   const environment = { TOPIC: 'gw/{{ .GatewayID }}/x', HOST: '{{.Node.Hostname}}-{{.Task.Slot}}' };
   const container = one({ environment }).task?.containers[0];
   t.deepEqual(container?.env, [
@@ -545,7 +545,7 @@ test('braces in variables are text, unless they name the service, node or task',
   ]);
 });
 
-test('the name of a service may have dots', (t) => {
+test('a service name may contain dots', (t) => {
   const { services } = convert(
     aProject({
       'db.example': aService(),
@@ -557,7 +557,7 @@ test('the name of a service may have dots', (t) => {
   t.is(services[1]?.dependsOn[0]?.service, 'shop_db-example');
 });
 
-test("services on docker's own network are on that of the stack", (t) => {
+test("services on docker's bridge network use the stack's default network", (t) => {
   const onBridge = { command: null, entrypoint: null, network_mode: 'bridge' };
   const services = {
     db: { ...onBridge, image: 'db:1' },
@@ -590,11 +590,11 @@ test('the network with the highest gw_priority is the first, which has the defau
   );
 });
 
-test('the node has a name only where it can be reached', (t) => {
+test('host-gateway resolves only where the node is reachable', (t) => {
   const extra_hosts = ['db=10.0.0.9', 'six=[::9]', 'host.docker.internal=host-gateway'];
   const { spec, warnings } = convert(aProject({ web: aService({ extra_hosts }) }));
   t.deepEqual(spec.services[0]?.task?.hosts, ['db:10.0.0.9', 'six:::9']);
-  t.regex(warnings[0] ?? '', /^services\.web\.extra_hosts: host\.docker\.internal is left out: /);
+  t.regex(warnings[0] ?? '', /^services\.web\.extra_hosts: host\.docker\.internal is ignored: /);
   const onNode = one({ extra_hosts, network_mode: 'host' }).task?.hosts;
   t.is(onNode?.[2], 'host.docker.internal:127.0.0.1');
 });

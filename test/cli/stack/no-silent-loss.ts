@@ -1,4 +1,4 @@
-/** What users write either counts, or is named in a warning. */
+/** Every attribute that users write either takes effect or is named in a warning. */
 import test from 'ava';
 import { isDeepStrictEqual } from 'node:util';
 import type { ComposeProject } from '#cli/compose/model';
@@ -15,9 +15,9 @@ type Tree = Record<string, unknown>;
 const file: LocalFile = { kind: 'file', data: new Uint8Array([1]), isExecutable: false };
 
 interface Outcome {
-  /** All that a deployment of the project depends on. */
+  /** Everything that a deployment of the project depends on. */
   readonly spec?: unknown;
-  /** All that the user sees. */
+  /** Everything that the user sees. */
   readonly messages: unknown;
 }
 
@@ -33,7 +33,7 @@ function outcomeOf(project: ComposeProject): Outcome {
   }
 }
 
-/** Also without structures that would be empty then. */
+/** Also removes structures that would be left empty. */
 function without<T>(value: T, [name = '', ...rest]: Path): T {
   const copy = (Array.isArray(value) ? [...value] : { ...value }) as Tree;
   const inner = rest.length === 0 ? {} : without(copy[name], rest);
@@ -49,7 +49,7 @@ const leavesOf = (value: unknown): readonly Path[] =>
       )
     : [[]];
 
-/** What is refused would hide the rest. */
+/** Refused attributes would hide the rest. */
 function supported(project: ComposeProject): ComposeProject {
   const { spec, messages } = outcomeOf(project);
   if (spec !== undefined) return project;
@@ -88,19 +88,19 @@ const withoutEffect: readonly string[] = [
   'volumes_from',
   // Chosen by the loader.
   'profiles',
-  // Users' own.
+  // User-defined extensions.
   'x-a',
   'x-b.a',
   'x-b.c',
 ];
 
-test('each attribute of a service counts, or is named', async (t) => {
+test('each service attribute takes effect or is reported', async (t) => {
   const leaves = new Map<string, boolean>();
   for (const [written] of [...valueExamples, ...structureExamples]) {
     const request = { env: { HOME: '/root' }, profiles: ['*'] };
     const read = await readFiles(exampleFiles(written), request);
     const project = supported(without(read.project, ['models']));
-    // Images are built before.
+    // Images are built beforehand.
     const { build: _build, ...service } = project.services['web'] ?? {};
     for (const leaf of leavesOf(service)) {
       const name = leaf.filter((part) => !/^\d+$/.test(part)).join('.');

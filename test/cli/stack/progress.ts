@@ -16,7 +16,7 @@ const placesIn = (state: string): ConvergenceView['places'] => [
 ];
 const done = { ...view, done: 1, places: placesIn('running') };
 
-test('the line of a service says how far it is, and what it waits for', (t) => {
+test("a service's line shows its progress and what it waits for", (t) => {
   t.is(progressText(undefined), 'waiting');
   t.is(progressText(view), '0/1 preparing');
   t.is(

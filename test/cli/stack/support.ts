@@ -7,7 +7,7 @@ const withService = (init: Partial<ComposeService>): ComposeProject => ({
   services: { web: { image: 'app:1', command: null, entrypoint: null, ...init } },
 });
 
-test('what is ignored is named once, what is expected only in a list', (t) => {
+test('ignored attributes warn once, and those expected to have no effect are only listed', (t) => {
   const report = checkSupport(
     withService({
       mac_address: '02:42:ac:11:00:02',
@@ -23,7 +23,7 @@ test('what is ignored is named once, what is expected only in a list', (t) => {
   });
 });
 
-test('what an application needs is refused by name', (t) => {
+test('unsupported attributes that an application needs are rejected by name', (t) => {
   const refusals = [
     [{ provider: { type: 'awesomecloud' } }, /^services\.web\.provider: not supported: /],
     [{ network_mode: 'container:x' }, /^services\.web\.network_mode: not supported: /],
