@@ -17,7 +17,7 @@ export interface Assignment {
 const indexMax = 65_536;
 const stepsMax = 30;
 
-/** The values after the assignments in `text`. Throws a SyntaxError. */
+/** Applies the assignments in `text` to `values`. Throws a SyntaxError. */
 export function assign(values: Values, text: string, kind: AssignmentKind): Values {
   if (kind === 'json' && /^\s*\{/.test(text)) return overlay(values, parseJson(text) as Values);
   return assignAll(values, assignmentsIn(text, kind));
@@ -40,7 +40,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** A copy with one more value. What is in the way of the path is replaced. */
+/** Returns a copy with `value` set at the path, replacing any value of the wrong type along the way. */
 function withValue(old: unknown, [step, ...rest]: readonly Step[], value: unknown): unknown {
   if (step === undefined) return value;
   if (typeof step === 'number') {
@@ -60,7 +60,8 @@ function withValue(old: unknown, [step, ...rest]: readonly Step[], value: unknow
 }
 
 /**
- * As Helm: whole numbers, and true, false and null in any case. `1.10` and `007` are texts, since they are versions and codes.
+ * As in Helm: integers, and case-insensitive true, false and null. `1.10` and `007` stay strings, since they are
+ * versions and codes.
  */
 function typed(text: string): unknown {
   if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true';
@@ -88,7 +89,7 @@ class AssignmentReader {
     return found;
   }
 
-  /** Up to and with one of `ends`, which a backslash escapes; `end` is undefined at the end of the text. */
+  /** Reads through the first unescaped character in `ends`; `end` is undefined at the end of the input. */
   #until(ends: string): { readonly word: string; readonly end: string | undefined } {
     let word = '';
     while (this.#at < this.#text.length) {
@@ -108,8 +109,9 @@ class AssignmentReader {
     let isAfterIndex = false;
     for (;;) {
       const { word, end } = this.#until('.[=,');
-      if (isAfterIndex && word !== '') throw new SyntaxError(`${written()}: text after an index`);
-      if (!isAfterIndex && word === '') throw new SyntaxError(`${written()}: a key is empty`);
+      if (isAfterIndex && word !== '')
+        throw new SyntaxError(`${written()}: unexpected text after an index`);
+      if (!isAfterIndex && word === '') throw new SyntaxError(`${written()}: empty key`);
       if (word !== '') steps.push(word);
       if (steps.length > stepsMax) throw new SyntaxError(`nested deeper than ${stepsMax}`);
       isAfterIndex = end === '[';
@@ -149,16 +151,16 @@ class AssignmentReader {
     const items: unknown[] = [];
     for (;;) {
       const { word, end } = this.#until(',}');
-      if (end === undefined) throw new SyntaxError("a list is not closed: '}' is missing");
+      if (end === undefined) throw new SyntaxError("unterminated list: missing '}'");
       if (end === ',' || items.length > 0 || word !== '') items.push(this.#scalar(word));
       if (end === ',') continue;
       const next = this.#text.charAt(this.#at++);
-      if (next !== '' && next !== ',') throw new SyntaxError("a comma must follow '}'");
+      if (next !== '' && next !== ',') throw new SyntaxError("expected a comma after '}'");
       return items;
     }
   }
 
-  /** The text up to a comma that is outside of brackets and quotes. */
+  /** Parses JSON up to the next comma outside brackets and quotes. */
   #json(): unknown {
     const from = this.#at;
     let depth = 0;

@@ -1,4 +1,4 @@
-/** Reads and writes the archives of charts: NAME-VERSION.tgz with one folder NAME. */
+/** Reads and writes chart archives: NAME-VERSION.tgz containing a single folder NAME. */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip, gzipSync } from 'node:zlib';
@@ -9,7 +9,7 @@ import { chartBytesMax, chartFilesMax, tooLarge } from './chart-folder-io.ts';
 
 type TarEntry = Readable & { readonly header: tar.Header };
 
-/** The files, without the folder that they are in. `place` is for errors. */
+/** Returns the files with the top-level folder stripped. `place` names the archive in errors. */
 export async function unpackChart(place: string, archive: Uint8Array): Promise<ChartFiles> {
   const files = new Map<string, Uint8Array>();
   let bytes = 0;
@@ -41,11 +41,14 @@ export async function unpackChart(place: string, archive: Uint8Array): Promise<C
   return files;
 }
 
-/** Undefined for the folder itself. INVALID_ARGUMENT for a name that leads out of it. */
+/** Undefined for the top-level folder itself. INVALID_ARGUMENT for a name that escapes it. */
 function pathInChart(name: string): string | undefined {
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..') || name.includes('\\'))
-    throw new ClusterError('INVALID_ARGUMENT', `the archive has a file with the name ${name}`);
+    throw new ClusterError(
+      'INVALID_ARGUMENT',
+      `the archive contains an illegal file name: ${name}`,
+    );
   return parts.length < 2 ? undefined : parts.slice(1).join('/');
 }
 
@@ -59,7 +62,7 @@ function entriesOf(
   ];
 }
 
-/** The same bytes for the same chart. */
+/** Deterministic: the same chart always produces the same bytes. */
 export async function packChart(chart: Chart): Promise<Uint8Array> {
   const { name } = chart.metadata;
   const pack = tar.pack();

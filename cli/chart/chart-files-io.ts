@@ -22,9 +22,9 @@ export async function writeArchive(path: string, bytes: Uint8Array): Promise<voi
 
 /** FAILED_PRECONDITION if the folder exists and is not empty. */
 export async function writeChartFolder(folder: string, files: ChartFiles): Promise<void> {
-  const present = await readdir(folder).catch(() => []);
-  if (present.length > 0)
-    throw new ClusterError('FAILED_PRECONDITION', `${folder} exists already: remove it first`);
+  const existing = await readdir(folder).catch(() => []);
+  if (existing.length > 0)
+    throw new ClusterError('FAILED_PRECONDITION', `${folder} already exists: remove it first`);
   try {
     for (const [path, bytes] of files) {
       const full = join(folder, path);

@@ -1,4 +1,4 @@
-/** Reads the folder of a chart, without what its .helmignore names. */
+/** Reads a chart folder, skipping the files that its .helmignore matches. */
 import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join, resolve, sep } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
@@ -6,13 +6,13 @@ import { globExpression } from '#lib/chart-functions-io';
 import { textOfFile } from './chart.ts';
 import type { ChartFiles } from './chart.ts';
 
-/** Of all files of a chart. */
+/** Total size of a chart's files. */
 export const chartBytesMax = 32 << 20;
 export const chartFilesMax = 5_000;
 export const tooLarge = (place: string): ClusterError =>
   new ClusterError(
     'LIMIT_EXCEEDED',
-    `${place}: a chart may have ${chartFilesMax} files with ${chartBytesMax >> 20} MiB: use .helmignore`,
+    `${place}: a chart is limited to ${chartFilesMax} files and ${chartBytesMax >> 20} MiB: exclude files with .helmignore`,
   );
 
 type IsIgnored = (path: string, isFolder: boolean) => boolean;
@@ -24,8 +24,8 @@ interface IgnoreRule {
 }
 
 /**
- * Lines of .helmignore: like .gitignore, without `**`. A pattern with a slash is for the whole path. Hidden files in `templates`, such as
- * those of editors, are always ignored.
+ * Parses .helmignore: like .gitignore, without `**`. A pattern with a slash matches the whole path. Hidden files in
+ * `templates`, such as editor swap files, are always ignored.
  */
 export function ignoreRules(text: string): IsIgnored {
   const rules = `templates/.?*\n${text}`
@@ -53,15 +53,15 @@ export function ignoreRules(text: string): IsIgnored {
 export async function readChartFolder(folder: string): Promise<ChartFiles> {
   const top = await realpath(folder).catch(() => undefined);
   if (top === undefined)
-    throw new ClusterError('NOT_FOUND', `${folder}: no such folder or archive`);
+    throw new ClusterError('NOT_FOUND', `${folder}: no such directory or archive`);
   const files = new Map<string, Uint8Array>();
   let bytes = 0;
   let isIgnored: IsIgnored = ignoreRules('');
   const read = async (path: string): Promise<void> => {
     const full = join(top, path);
-    // A link may lead to another file of the chart, not to others of this machine.
+    // A symlink may point to another file in the chart, but not to other files on this machine.
     if ((await lstat(full)).isSymbolicLink() && !(await realpath(full)).startsWith(top + sep))
-      throw new ClusterError('INVALID_ARGUMENT', `${full}: the link leads out of the chart`);
+      throw new ClusterError('INVALID_ARGUMENT', `${full}: the symlink points outside the chart`);
     const stats = await stat(full);
     if (isIgnored(path, stats.isDirectory())) return;
     if (stats.isDirectory()) {

@@ -1,14 +1,14 @@
-/** Reads what a chart has rendered as a Compose project. All files are in memory. */
+/** Reads a rendered chart as a Compose project. All files are in memory. */
 import { decodeText } from '#lib';
 import { UsageError } from '../cli.ts';
 import { readProject } from '../compose/index.ts';
 import type { ProjectFiles, ReadProject } from '../compose/index.ts';
 import type { RenderedChart } from './render-chart.ts';
 
-/** Where the files of the chart seem to be; no host has such a folder. */
+/** Virtual root of the chart's files; no host has such a folder. */
 export const chartRoot = '/.chart';
 
-/** By absolute path. */
+/** Keyed by absolute path. */
 export function projectContents({
   documents,
   tests,
@@ -26,8 +26,8 @@ export function projectContents({
 }
 
 /**
- * Paths in a document start in the folder `templates` of its chart. A service of the chart has priority over one of its
- * dependencies. `withTests`: also the services of templates/tests.
+ * Paths in a document are relative to its chart's `templates` folder. A chart's service takes precedence over a
+ * dependency's. `withTests`: include the services from templates/tests.
  */
 export async function readChartProject(
   name: string,

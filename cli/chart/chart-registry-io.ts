@@ -1,4 +1,4 @@
-/** Pushes charts to OCI registries and pulls them, in the format of Helm. */
+/** Pushes charts to OCI registries and pulls them, in Helm's format. */
 import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { ClusterError } from '#lib';
@@ -49,7 +49,7 @@ function parsed<T>(
 
 export interface PulledChart {
   readonly archive: Uint8Array;
-  /** With the version that was found. */
+  /** Includes the resolved version. */
   readonly name: string;
   readonly digest: string;
 }
@@ -95,11 +95,11 @@ async function findTag(
   const known = tags.slice(-10).join(', ') || 'none';
   throw new ClusterError(
     'NOT_FOUND',
-    `${nameOf(at)} has no version${constraint === '' ? '' : ` ${constraint}`}: there are ${known}`,
+    `${nameOf(at)} has no version${constraint === '' ? '' : ` ${constraint}`}; available versions: ${known}`,
   );
 }
 
-/** `reference`: without the name of the chart, as in Helm. */
+/** `reference` omits the chart name, as in Helm. */
 export async function pushChart(
   archive: Uint8Array,
   metadata: ChartMetadata,

@@ -1,12 +1,12 @@
-/** Reads the YAML files of charts. */
+/** Reads a chart's YAML files. */
 import { ClusterError, messageOf } from '#lib';
 import { parseYaml } from '#lib/chart-functions-io';
 import { isValues, overlay } from './values.ts';
 import type { Values } from './values.ts';
 
 /**
- * The map in a file; an empty one if there is nothing in it. Of several documents, later ones have priority. INVALID_ARGUMENT with the
- * place of an error.
+ * Returns the map in a file, or an empty map for an empty file. Later documents take precedence. INVALID_ARGUMENT with
+ * the error's location.
  */
 export function readChartYaml(file: string, text: string): Values {
   const invalid = (why: string, cause?: unknown): ClusterError =>

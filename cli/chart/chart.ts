@@ -1,4 +1,4 @@
-/** A chart: the files of a folder or archive, with those of the charts that it depends on. */
+/** A chart: the files of a folder or archive, and its subcharts. */
 import * as v from 'valibot';
 import { parseDocument } from 'yaml';
 import { ClusterError, decodeText } from '#lib';
@@ -8,11 +8,11 @@ import type { Values } from './values.ts';
 /** Contents by path, such as `templates/compose.yaml`. */
 export type ChartFiles = ReadonlyMap<string, Uint8Array>;
 
-const text = v.pipe(v.union([v.string(), v.number()], 'must be a text'), v.transform(String));
+const text = v.pipe(v.union([v.string(), v.number()], 'must be a string'), v.transform(String));
 const texts = v.optional(v.array(text), []);
 
-/** Charts are unpacked into folders of their names. */
-const namePattern = [/^(?!\.+$)[\w.-]+$/, 'must have only letters, digits, ., _ and -'] as const;
+/** Charts are unpacked into folders named after them. */
+const namePattern = [/^(?!\.+$)[\w.-]+$/, 'may contain only letters, digits, ., _ and -'] as const;
 
 const importSchema = v.union([v.string(), v.object({ child: v.string(), parent: v.string() })]);
 
@@ -68,20 +68,20 @@ export type ChartDependency = v.InferOutput<typeof dependencySchema>;
 
 export interface Chart {
   readonly metadata: ChartMetadata;
-  /** Of values.yaml. */
+  /** From values.yaml. */
   readonly defaults: Values;
-  /** Of values.schema.json. */
+  /** From values.schema.json. */
   readonly schema: unknown;
-  /** All but those of the charts in `charts`. */
+  /** All files except those of the subcharts. */
   readonly files: ChartFiles;
-  /** The content of the folder `charts`. */
+  /** Subcharts, from the `charts` folder. */
   readonly charts: readonly Chart[];
 }
 
 const invalid = (file: string, why: string): ClusterError =>
   new ClusterError('INVALID_ARGUMENT', `${file}: ${why}`);
 
-/** The text of a file of a chart. `name` is for errors. */
+/** Returns a chart file as text. `name` is used in errors. */
 export function textOfFile(files: ChartFiles, path: string, name = path): string | undefined {
   const bytes = files.get(path);
   if (bytes === undefined) return undefined;
@@ -106,7 +106,7 @@ function parseFields<T extends v.GenericSchema>(
 export const parseMetadata = (file: string, content: string): ChartMetadata =>
   parseFields(metadataSchema, file, content);
 
-/** Charts of version v1 have their dependencies in a file of their own. */
+/** apiVersion v1 charts list their dependencies in requirements.yaml. */
 function withRequirements(
   metadata: ChartMetadata,
   file: string,
@@ -126,12 +126,12 @@ function parseSchema(file: string, content: string | undefined): unknown {
   }
 }
 
-/** Maximum number of charts within each other. */
+/** Maximum nesting depth of subcharts. */
 const depthMax = 10;
 
 /**
- * Reads a chart from its files. `place` is for errors: the folder or archive. `unpack` reads the archives in its folder
- * `charts`.
+ * Reads a chart from its files. `place` names the folder or archive in errors. `unpack` reads the archives in the
+ * `charts` folder.
  */
 export async function readChart(
   place: string,
@@ -181,7 +181,7 @@ export async function readChart(
   };
 }
 
-/** The chart with other versions, also in its Chart.yaml. */
+/** Overrides the chart's version and appVersion, in its Chart.yaml too. */
 export function withVersions(
   chart: Chart,
   { version, appVersion }: Readonly<Record<'version' | 'appVersion', string | undefined>>,

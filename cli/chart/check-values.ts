@@ -8,10 +8,10 @@ import type { ResolvedChart } from './resolve-values.ts';
 import { isValues } from './values.ts';
 import type { Values } from './values.ts';
 
-/** In an error. */
+/** Problems listed in one error. */
 const problemsMax = 10;
 
-/** INVALID_ARGUMENT with all that is wrong. */
+/** Throws one INVALID_ARGUMENT error that lists the problems. */
 export async function checkValues(root: ResolvedChart): Promise<void> {
   const problems: string[] = [];
   const check = async ({ chart, values, charts }: ResolvedChart, path: string): Promise<void> => {
@@ -34,7 +34,7 @@ export async function checkValues(root: ResolvedChart): Promise<void> {
   );
 }
 
-/** Authors of a schema do not expect `global` and the values of dependencies, unless they name them. */
+/** Drops `global` and the dependencies' values, which schema authors do not expect unless the schema lists them. */
 function withoutOthers(values: Values, schema: unknown, charts: readonly ResolvedChart[]): Values {
   const properties = isValues(schema) && isValues(schema['properties']) ? schema['properties'] : {};
   const others = new Set(['global', ...charts.map(({ name }) => name)]);
@@ -46,10 +46,10 @@ function withoutOthers(values: Values, schema: unknown, charts: readonly Resolve
 async function compile(schema: unknown, name: string): Promise<ValidateFunction> {
   const invalid = (error: unknown): ClusterError =>
     new ClusterError('INVALID_ARGUMENT', `${name}: ${messageOf(error)}`, { cause: error });
-  if (!isValues(schema)) throw invalid(new TypeError('a schema is a map'));
+  if (!isValues(schema)) throw invalid(new TypeError('the schema must be an object'));
   const { $schema: draft = '', ...rest } = schema;
   const isNew = /20(?:19-09|20-12)/.test(String(draft));
-  // Loaded here: it takes longer than most commands. A bundle has only the default export.
+  // Imported lazily: loading it takes longer than most commands run. The bundled module has only a default export.
   const Validator = isNew
     ? (await import('ajv/dist/2020.js')).default.Ajv2020
     : (await import('ajv')).default.Ajv;
@@ -67,11 +67,11 @@ async function compile(schema: unknown, name: string): Promise<ValidateFunction>
   }
 }
 
-/** Repeats what other errors say. */
+/** True for errors that only repeat what other errors say. */
 const isSummary = ({ keyword }: ErrorObject): boolean =>
   keyword === 'if' || keyword === 'propertyNames';
 
-/** Of a JSON pointer. */
+/** Unescapes a JSON pointer segment. */
 const plainKey = (key: string): string => key.replaceAll('~1', '/').replaceAll('~0', '~');
 
 function describe(error: ErrorObject, path: string): string {

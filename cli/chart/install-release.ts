@@ -8,7 +8,7 @@ import type { PlanFlags } from '../plan/plan-change.ts';
 import { deployStack } from '../stack/deploy-stack.ts';
 import { withLogins } from '../stack/registry-logins.ts';
 import { prepareRelease } from './release-spec.ts';
-import type { PresentRelease } from './release.ts';
+import type { CurrentRelease } from './release.ts';
 import { addSourceFlags, openSource } from './source-flags.ts';
 import type { SourceFlags } from './source-flags.ts';
 import { addValueFlags } from './value-flags.ts';
@@ -27,15 +27,15 @@ export function addReleaseFlags(command: Command): void {
   addValueFlags(command);
   addSourceFlags(command);
   command
-    .option('--atomic', 'if a service fails, restore what ran before (default true)')
+    .option('--atomic', 'if a service fails, roll back to the previous version (default true)')
     .option('--wait', 'wait until all services are healthy (default true)')
     .option('-d, --detach', 'exit immediately instead of waiting')
     .option('-q, --quiet', 'suppress progress output')
     .option(
       '--timeout <duration>',
-      'if the services are not healthy after this time, the release has failed, as in 5m (default: no limit)',
+      'fail the release if the services are not healthy within this time, e.g. 5m (default: no limit)',
     )
-    .option('--with-registry-auth', 'send the registry credentials of this machine to the nodes');
+    .option('--with-registry-auth', "send this machine's registry credentials to the nodes");
   addPlanFlags(command);
 }
 
@@ -43,25 +43,25 @@ export interface ReleaseRequest {
   readonly name: string;
   readonly reference: string;
   readonly values: Values;
-  /** What is upgraded. */
-  readonly present: PresentRelease | undefined;
+  /** The release being upgraded. */
+  readonly current: CurrentRelease | undefined;
 }
 
-/** Resolves when all services are healthy, or at once with --detach. */
+/** Resolves when all services are healthy, or immediately with --detach. */
 export async function installRelease(
   cli: Cli,
   connection: Connection,
-  { name, reference, values, present }: ReleaseRequest,
+  { name, reference, values, current }: ReleaseRequest,
   flags: ReleaseFlags,
 ): Promise<void> {
   const timeoutMs = flags.timeout === undefined ? 0 : parseDuration('--timeout', flags.timeout);
-  const revision = present?.stack.revision ?? 0;
+  const revision = current?.stack.revision ?? 0;
   const chart = await openSource(cli, reference, flags);
-  const release = { name, revision: revision + 1, isUpgrade: present !== undefined };
+  const release = { name, revision: revision + 1, isUpgrade: current !== undefined };
   const prepared = await prepareRelease(cli, chart, values, release);
   const { notes } = prepared;
   const spec = flags.withRegistryAuth === true ? withLogins(cli, prepared.spec) : prepared.spec;
-  const wishes = {
+  const settings = {
     revision,
     isPruning: true,
     isImageUpdated: true,
@@ -69,13 +69,13 @@ export async function installRelease(
     timeoutMs,
   };
   if (isPlanWanted(flags)) {
-    await planDeployment(cli, connection, { ...wishes, spec }, flags);
+    await planDeployment(cli, connection, { ...settings, spec }, flags);
     return;
   }
   const isDetached = flags.detach === true;
   const isQuiet = flags.quiet === true;
-  await deployStack(cli, connection, spec, { ...wishes, isDetached, isQuiet });
-  const done = `${present === undefined ? 'installed' : 'upgraded'}${isDetached ? ' in the background' : ''}`;
+  await deployStack(cli, connection, spec, { ...settings, isDetached, isQuiet });
+  const done = `${current === undefined ? 'installed' : 'upgraded'}${isDetached ? ' in the background' : ''}`;
   const what = `${chart.metadata.name} ${chart.metadata.version}`;
   cli.terminal.out(`Release ${name} is ${done}: ${what}\n`);
   if (notes !== '' && flags.quiet !== true) cli.terminal.out(`\n${notes}\n`);

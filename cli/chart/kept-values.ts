@@ -1,6 +1,7 @@
 /**
- * Values that are secrets, which a schema marks with `"writeOnly": true`. The cluster does not return them, so a release is stored with
- * `keptValue` in their place. An upgrade that reuses them renders it, and the secrets with this content stay as they are.
+ * Secret values, which a schema marks with `"writeOnly": true`. The cluster never returns them, so a release is stored
+ * with `keptValue` in their place. An upgrade that reuses them renders the placeholder, and secrets with that content
+ * are left unchanged.
  */
 import { StackSpec, toJson } from '#proto';
 import type { StackSecret } from '#proto';
@@ -43,7 +44,7 @@ export function withoutSecrets(resolved: ResolvedChart, given: Values): Values {
 
 const contentOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** Throws a usage error if a secret value is also needed elsewhere, since it is not known. */
+/** Throws a usage error if a reused secret value is also needed elsewhere, since the real value is unknown. */
 export function withKeptSecrets(spec: StackSpec): StackSpec {
   const kept = (file: StackSecret): StackSecret =>
     contentOf(file.data).trim() === keptValue
@@ -56,7 +57,7 @@ export function withKeptSecrets(spec: StackSpec): StackSpec {
   );
   if ([json, ...texts].some((text) => text.includes(keptValue)))
     throw new UsageError(
-      'a secret value is needed again, since it is not only the content of a secret: give it with --set-file',
+      'cannot reuse a secret value that is used other than as the whole content of a secret: pass it again with --set-file',
     );
   return result;
 }

@@ -14,7 +14,10 @@ export interface Finding {
   readonly text: string;
 }
 
-/** `open` throws if the chart cannot be read. `read` throws for documents that are not a valid project; returns warnings. */
+/**
+ * `open` throws if the chart cannot be read. `read` returns warnings, and throws if the documents are not a valid
+ * project.
+ */
 export async function lintChart(
   path: string,
   values: Values,
@@ -31,7 +34,7 @@ export async function lintChart(
     if (!path.endsWith('.tgz') && folder !== metadata.name)
       find(
         'ERROR',
-        `Chart.yaml: the name ${metadata.name} differs from that of the folder, ${folder}`,
+        `Chart.yaml: chart name ${metadata.name} does not match directory name ${folder}`,
       );
     if (metadata.description === '') find('INFO', 'Chart.yaml: a description is recommended');
     if (!files.has('values.yaml')) find('INFO', 'values.yaml: file does not exist');
@@ -51,8 +54,8 @@ export async function lintChart(
     else if (needed.size === 0)
       for (const warning of await read(rendered)) find('WARNING', warning);
   } catch (error) {
-    const mistakes = error instanceof UsageErrors ? error.lines : [messageOf(error)];
-    for (const line of mistakes) find('ERROR', line);
+    const errors = error instanceof UsageErrors ? error.lines : [messageOf(error)];
+    for (const line of errors) find('ERROR', line);
   }
   return findings;
 }

@@ -1,4 +1,4 @@
-/** Opens a chart that a user names: a folder, an archive, or `oci://REGISTRY/PATH/NAME`. */
+/** Opens a chart by reference: a folder, an archive, or `oci://REGISTRY/PATH/NAME`. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ClusterError } from '#lib';
@@ -16,7 +16,7 @@ export interface OpenOptions {
   readonly version?: string;
 }
 
-/** Maximum number of charts that depend on each other. */
+/** Maximum length of a dependency chain. */
 const depthMax = 10;
 
 export async function openChart(
@@ -53,7 +53,7 @@ async function readReference(
   if (!isRemote && /^[a-z]+:\/\//.test(reference))
     throw new ClusterError(
       'INVALID_ARGUMENT',
-      `${reference}: charts come from a folder, an archive or oci://REGISTRY/PATH/NAME`,
+      `${reference}: a chart must be a directory, an archive or oci://REGISTRY/PATH/NAME`,
     );
   if (!isRemote && (await stat(reference).catch(() => undefined))?.isDirectory() !== false) {
     const files = await readChartFolder(reference);
@@ -65,18 +65,18 @@ async function readReference(
   return { chart: await readChart(reference, await unpackChart(reference, bytes), unpackChart) };
 }
 
-/** Where to find a dependency that is not in the folder `charts`. */
+/** Where to find a dependency that is not in the `charts` folder. */
 function locationOf(
   { name, repository }: ChartDependency,
   parent: string,
   folder: string | undefined,
 ): string {
-  // Archives contain their dependencies: what a registry sends does not decide where else to connect.
+  // Archives must contain their dependencies: content from a registry must not decide where else we connect.
   const source = folder === undefined ? '' : repository;
   if (source.startsWith('oci://')) return `${source.replace(/\/$/, '')}/${name}`;
   if (source.startsWith('file://')) return resolve(folder ?? '', source.slice('file://'.length));
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `chart ${parent} depends on ${name}, which is not in its folder charts: put it there, or use a repository with file:// or oci://`,
+    `chart ${parent} depends on ${name}, which is missing in its charts/ directory: add it there, or use a repository with file:// or oci://`,
   );
 }

@@ -1,16 +1,16 @@
-/** Names of charts in registries: `oci://HOST[:PORT]/PATH/NAME[:VERSION]`. */
+/** References to charts in registries: `oci://HOST[:PORT]/PATH/NAME[:VERSION]`. */
 import { rcompare, valid } from 'semver';
 import { ClusterError, hasCode } from '#lib';
 import { matchesVersion } from '#lib/chart-functions-io';
 
 export interface ChartReference {
   readonly host: string;
-  /** With the name of the chart. */
+  /** Includes the chart name. */
   readonly path: string;
   readonly version: string;
 }
 
-/** Registries refuse others. */
+/** The path components that registries accept. */
 const part = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
 const pattern = new RegExp(
   `^oci://((?:[\\w.-]+|\\[[\\da-fA-F:]+\\])(?::\\d+)?)/(${part}(?:/${part})*)(?::([\\w][\\w.+-]{0,127}))?$`,
@@ -28,20 +28,20 @@ export function parseReference(text: string): ChartReference {
   return { host, path, version };
 }
 
-/** Tags cannot have a plus sign. */
+/** Tags cannot contain a plus sign. */
 export const tagOf = (version: string): string => version.replaceAll('+', '_');
 const versionOfTag = (tag: string): string => tag.replaceAll('_', '+');
 
-/** Whether `version` is a single one and no constraint. */
+/** Whether `version` is an exact version rather than a constraint. */
 export const isExact = (version: string): boolean => valid(version) !== null;
 
-/** The newest version that fits a constraint; undefined if there is none. */
+/** The newest version that satisfies a constraint; undefined if there is none. */
 export function newestTag(tags: readonly string[], constraint: string): string | undefined {
   const isFitting = (version: string): boolean => {
     try {
       return matchesVersion(constraint || '*', version);
     } catch (error) {
-      // The constraint itself is wrong.
+      // The constraint itself is invalid.
       if (!hasCode(error, 'INVALID_ARGUMENT')) throw error;
       return false;
     }

@@ -1,4 +1,4 @@
-/** Requests to an OCI registry, with the logins of docker's configuration. */
+/** Requests to an OCI registry, using the credentials in docker's configuration. */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
@@ -13,9 +13,9 @@ type Env = Readonly<Record<string, string | undefined>>;
 export interface RegistryAccess {
   readonly env: Env;
   readonly signal: AbortSignal;
-  /** A certificate authority, PEM. */
+  /** CA certificate, PEM. */
   readonly ca?: string;
-  /** No check of the certificate. */
+  /** Skips certificate verification. */
   readonly isInsecure?: boolean;
   readonly isPlainHttp?: boolean;
 }
@@ -25,7 +25,7 @@ export interface RegistryRequest {
   readonly url: URL;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | string;
-  /** Of the response. */
+  /** Response size limit. */
   readonly bytesMax?: number;
 }
 
@@ -37,16 +37,16 @@ export interface RegistryResponse {
   readonly url: URL;
 }
 
-/** Without any data. */
+/** Longest time without any data. */
 const idleMaxMs = 60_000;
 const redirectsMax = 5;
 const defaultBytesMax = 4 << 20;
 
-/** Where docker and nodes have authorities of single registries. */
-const authorityFolders = ['/etc/docker/certs.d', '/etc/tessera/certs.d'];
+/** Where docker and nodes keep per-registry CA certificates. */
+const caFolders = ['/etc/docker/certs.d', '/etc/tessera/certs.d'];
 
-function authoritiesOf(host: string): readonly string[] {
-  return authorityFolders.flatMap((folder) => {
+function caCertificatesOf(host: string): readonly string[] {
+  return caFolders.flatMap((folder) => {
     try {
       const names = readdirSync(join(folder, host)).filter((name) => /\.(?:crt|pem)$/.test(name));
       return names.map((name) => readFileSync(join(folder, host, name), 'utf8'));
@@ -70,11 +70,11 @@ export class RegistryConnection {
   constructor(host: string, access: RegistryAccess) {
     this.#access = access;
     this.#host = host;
-    this.#own = access.ca === undefined ? authoritiesOf(host) : [access.ca];
+    this.#own = access.ca === undefined ? caCertificatesOf(host) : [access.ca];
     if (access.isPlainHttp === true) this.#scheme = 'http:';
   }
 
-  /** `path` after `/v2/`. Logs in when the registry asks for it. UNAVAILABLE if it does not answer. */
+  /** `path` is relative to `/v2/`. Logs in when challenged. REGISTRY_UNAVAILABLE if the registry does not respond. */
   async send(path: string, request: Omit<RegistryRequest, 'url'> = {}): Promise<RegistryResponse> {
     this.#scheme ??= await this.#findScheme();
     return await this.sendTo(new URL(`${this.#scheme}//${this.#host}/v2/${path}`), request);
@@ -92,7 +92,7 @@ export class RegistryConnection {
     );
   }
 
-  /** As nodes, a registry on this machine may be without TLS. */
+  /** As on nodes, a loopback registry may use plain HTTP. */
   async #findScheme(): Promise<string> {
     const url = new URL(`https://${this.#host}/v2/`);
     if (!isLoopback(url)) return 'https:';
@@ -157,7 +157,7 @@ export class RegistryConnection {
             ? http.request(url, options, answer)
             : https.request(url, { ...options, ...tls }, answer);
         sent.on('error', reject);
-        sent.on('timeout', () => sent.destroy(new Error('the registry does not answer')));
+        sent.on('timeout', () => sent.destroy(new Error('timed out waiting for the registry')));
         sent.end(body);
       });
     } catch (error) {
@@ -196,12 +196,15 @@ export class RegistryConnection {
     );
     const realm = parameters.get('realm') ?? '';
     if (!URL.canParse(realm))
-      throw new ClusterError('REGISTRY_UNAVAILABLE', `${this.#host}: unknown way to log in`);
+      throw new ClusterError(
+        'REGISTRY_UNAVAILABLE',
+        `${this.#host}: unsupported authentication challenge`,
+      );
     const url = new URL(realm);
     if (url.protocol !== 'https:' && !isLoopback(url) && this.#scheme !== 'http:')
       throw new ClusterError(
         'REGISTRY_UNAVAILABLE',
-        `${this.#host}: logins need TLS, not ${realm}`,
+        `${this.#host}: authentication requires TLS, but the token endpoint is ${realm}`,
       );
     const wanted = {
       service: parameters.get('service') ?? '',

@@ -1,4 +1,4 @@
-/** Makes the stack of a release from a chart and values. */
+/** Builds a release's stack spec from a chart and values. */
 import { ChartRelease } from '#proto';
 import type { ServiceSpec, StackSpec } from '#proto';
 import { UsageError } from '../cli.ts';
@@ -24,12 +24,12 @@ export interface PreparedRelease {
 
 const isLocal = (path: string): boolean => path.startsWith(`${chartRoot}/`);
 
-/** What documents refer to comes from the chart, never from this machine. */
+/** Files that documents refer to come from the chart, never from this machine. */
 function localFile(contents: ReturnType<typeof projectContents>, path: string): LocalFile {
   const content = contents.get(path);
   if (content !== undefined) {
     const data = typeof content === 'string' ? new TextEncoder().encode(content) : content;
-    // Archives of charts have no modes.
+    // Chart archives do not preserve file modes, so a shebang marks a file as executable.
     return { kind: 'file', data, isExecutable: data[0] === 0x23 && data[1] === 0x21 };
   }
   const inside = [...contents.keys()].filter((one) => one.startsWith(`${path}/`));
@@ -40,7 +40,7 @@ function localFile(contents: ReturnType<typeof projectContents>, path: string): 
   return { kind: 'folder', files: new Map(files) };
 }
 
-/** Tests run once, and the first failure counts. */
+/** Tests run as jobs and are not retried. */
 function asTests(project: ComposeProject, names: ReadonlySet<string>): ComposeProject {
   const services = Object.entries(project.services).map(([key, service]) => {
     if (!names.has(key)) return [key, service] as const;
@@ -73,7 +73,7 @@ export interface RenderedStack {
   readonly warnings: readonly string[];
 }
 
-/** Without the chart. Throws a usage error for what a cluster cannot do. */
+/** Leaves `spec.chart` unset. Throws a usage error for features that a cluster does not support. */
 export async function stackOf(name: string, rendered: RenderedChart): Promise<RenderedStack> {
   const read = await projectOf(name, rendered);
   try {
@@ -107,7 +107,7 @@ function convertedStack(
   };
 }
 
-/** Warnings are printed. `given`: what the user has set, without the defaults of the chart. */
+/** Prints warnings. `given`: the user's values, without the chart's defaults. */
 export async function prepareRelease(
   cli: Cli,
   chart: Chart,

@@ -5,17 +5,17 @@ import type { ChartRelease, Stack, StackSpec } from '#proto';
 import type { Connection } from '../client/connection.ts';
 import type { Values } from './values.ts';
 
-export interface PresentRelease {
+export interface CurrentRelease {
   readonly stack: Stack;
   readonly spec: StackSpec;
   readonly chart: ChartRelease;
 }
 
-/** Undefined if there is no stack of this name. FAILED_PRECONDITION if it does not come from a chart. */
+/** Undefined if no stack has this name. FAILED_PRECONDITION if the stack was not installed from a chart. */
 export async function findRelease(
   connection: Connection,
   name: string,
-): Promise<PresentRelease | undefined> {
+): Promise<CurrentRelease | undefined> {
   try {
     const { stack, spec } = await connection.call(ControlService.getStack, { ref: name });
     if (stack === undefined || spec === undefined) return undefined;
@@ -33,11 +33,11 @@ export async function findRelease(
 export async function requireRelease(
   connection: Connection,
   name: string,
-): Promise<PresentRelease> {
+): Promise<CurrentRelease> {
   const found = await findRelease(connection, name);
   if (found !== undefined) return found;
   throw new ClusterError('NOT_FOUND', `release ${name} not found: see 'tsctl chart ls'`);
 }
 
-export const valuesOf = ({ chart }: PresentRelease): Values =>
+export const valuesOf = ({ chart }: CurrentRelease): Values =>
   (chart.values === '' ? {} : JSON.parse(chart.values)) as Values;

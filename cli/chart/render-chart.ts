@@ -22,17 +22,17 @@ export interface ChartFolder {
 
 export interface RenderedChart {
   readonly documents: readonly RenderedFile[];
-  /** Templates without the ending .yaml, to which documents refer, as in `file: ./nginx.conf`. */
+  /** Non-YAML templates that documents refer to, as in `file: ./nginx.conf`. */
   readonly files: readonly RenderedFile[];
   readonly folders: readonly ChartFolder[];
-  /** Of templates/tests: services that `chart test` runs. */
+  /** Services from templates/tests, which `chart test` runs. */
   readonly tests: readonly RenderedFile[];
-  /** Of NOTES.txt; empty if there is none. */
+  /** Rendered NOTES.txt; empty if there is none. */
   readonly notes: string;
 }
 
 export interface RenderOptions {
-  /** For checks: gets the messages of `required` and `fail`, which otherwise end the rendering. */
+  /** For linting: receives the messages of `required` and `fail`, which otherwise abort rendering. */
   readonly onRefusal?: (message: string) => void;
 }
 
@@ -44,10 +44,10 @@ interface ChartTemplate {
   readonly isRoot: boolean;
 }
 
-/** About ten seconds, and more text than a project may have. */
+/** About ten seconds of work, and more output than a project may contain. */
 const limits = { stepsMax: 20_000_000, lengthMax: 16_000_000 };
 
-/** Those of dependencies come first. */
+/** Dependencies' templates come first. */
 function templatesOf(
   resolved: ResolvedChart,
   data: Values,
@@ -71,7 +71,7 @@ function templatesOf(
         isRoot,
       }),
     )
-    // Of a library chart, only the definitions are used.
+    // A library chart contributes only its named templates.
     .filter(({ path: at }) => metadata.type !== 'library' || isPartial(at));
   return [...inner, ...own];
 }
@@ -79,13 +79,13 @@ function templatesOf(
 const depthOf = ({ path }: ChartTemplate): number => path.split('/').length;
 
 /**
- * In this order templates are read and rendered. As in Helm, of several definitions with the same name the one in the highest folder
- * counts, so that a chart can replace those of its dependencies; in the same folder, the first by name.
+ * The order in which templates are parsed and rendered. As in Helm, among definitions with the same name the one in the
+ * shallowest folder wins, so a chart can override its dependencies; at the same depth, the first by name wins.
  */
 const inOrder = (all: readonly ChartTemplate[]): readonly ChartTemplate[] =>
   all.toSorted((a, b) => depthOf(b) - depthOf(a) || (a.path < b.path ? 1 : -1));
 
-/** The chart first. */
+/** The chart itself comes first. */
 const foldersOf = ({ chart, charts }: ResolvedChart, path: string): readonly ChartFolder[] => [
   { path, files: chart.files },
   ...charts.flatMap((one) => foldersOf(one, `${path}/charts/${one.name}`)),
@@ -97,8 +97,8 @@ const isBlank = (text: string): boolean =>
   text.split('\n').every((line) => /^\s*(?:#.*|---\s*)?$/.test(line));
 
 /**
- * In Compose documents, a dollar sign begins a variable. Charts have values instead: what a template or a user writes stays
- * as it is.
+ * In Compose documents, a dollar sign starts a variable. Charts use values instead, so whatever a template or a user
+ * writes is kept literally.
  */
 const escaped = (text: string): string => text.replaceAll('$', '$$$$');
 
@@ -111,7 +111,7 @@ export function renderChart(
   if (resolved.chart.metadata.type === 'library')
     throw new ClusterError(
       'INVALID_ARGUMENT',
-      `${resolved.name} is a library chart, which other charts depend on: it cannot be installed`,
+      `${resolved.name} is a library chart and cannot be installed: use it as a dependency`,
     );
   const values = structuredClone(resolved.values);
   const data = templateData(resolved, values, release, true);

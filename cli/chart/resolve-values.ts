@@ -1,11 +1,11 @@
-/** Decides which dependencies of a chart are on, and the values that it and they get. */
+/** Decides which of a chart's dependencies are enabled, and computes the values for each chart. */
 import { ClusterError } from '#lib';
 import { matchesVersion } from '#lib/chart-functions-io';
 import type { Chart, ChartDependency } from './chart.ts';
 import { isValues, mergeValues, overlay, valueAt, valuesWith } from './values.ts';
 import type { Values } from './values.ts';
 
-/** A chart with its values, and its dependencies that are on. */
+/** A chart with its values and its enabled dependencies. */
 export interface ResolvedChart {
   readonly chart: Chart;
   /** The alias, or the name of the chart. */
@@ -20,14 +20,14 @@ interface Used {
   readonly dependency: ChartDependency | undefined;
 }
 
-/** Charts in the folder `charts`, by the dependencies of Chart.yaml; a chart that is not listed there is on, too. */
+/** Matches the `charts` folder to the dependencies in Chart.yaml. Subcharts that are not listed there are enabled too. */
 function usedCharts({ metadata, charts }: Chart): readonly Used[] {
   const listed = metadata.dependencies.map((dependency): Used => {
     const found = charts.find((one) => fits(one, dependency));
     if (found === undefined)
       throw new ClusterError(
         'FAILED_PRECONDITION',
-        `chart ${metadata.name} depends on ${dependency.name} ${dependency.version}, which is not in its folder charts`,
+        `chart ${metadata.name} depends on ${dependency.name} ${dependency.version}, which is missing in its charts/ directory`,
       );
     return { name: dependency.alias ?? dependency.name, chart: found, dependency };
   });
@@ -41,7 +41,7 @@ function usedCharts({ metadata, charts }: Chart): readonly Used[] {
 export const fits = ({ metadata }: Chart, { name, version }: ChartDependency): boolean =>
   metadata.name === name && (version === '' || matchesVersion(version, metadata.version));
 
-/** The first condition with a value decides, else the tags: one that is true is enough. */
+/** The first condition that has a value decides. Otherwise the tags do: one true tag is enough. */
 function isOn(dependency: ChartDependency | undefined, values: Values, top: Values): boolean {
   if (dependency === undefined) return true;
   for (const path of dependency.condition.split(',')) {
@@ -54,7 +54,7 @@ function isOn(dependency: ChartDependency | undefined, values: Values, top: Valu
   return tags.length === 0 || tags.includes(true);
 }
 
-/** Nulls in the values of dependencies, and in global ones, stay: they remove defaults of those charts. */
+/** Keeps nulls in dependency and global values, so that they can remove the subcharts' defaults. */
 function mergeFor(used: readonly Used[], base: Values, over: Values): Values {
   const names = ['global', ...used.map(({ name }) => name)];
   const own = names.flatMap((name) => {
@@ -71,7 +71,7 @@ function mergeFor(used: readonly Used[], base: Values, over: Values): Values {
 const valueOf = (values: Values, key: string): unknown =>
   Object.hasOwn(values, key) ? values[key] : undefined;
 
-/** With the defaults of all dependencies, which conditions can name. */
+/** Adds the defaults of all dependencies, since conditions can refer to them. */
 function withDefaults(used: readonly Used[], values: Values): Values {
   const own = used.flatMap(({ name, chart }) => {
     const given = valueOf(values, name) ?? {};
@@ -82,7 +82,7 @@ function withDefaults(used: readonly Used[], values: Values): Values {
   return { ...values, ...Object.fromEntries(own) };
 }
 
-/** What a dependency gives to its parent with `import-values`. The first of several values counts. */
+/** Values that a dependency passes to its parent through `import-values`. On conflict, the first one wins. */
 function importsOf({ dependency }: Used, child: Values): Values {
   let imported: Values = {};
   for (const one of dependency?.['import-values'] ?? []) {
@@ -97,7 +97,7 @@ function importsOf({ dependency }: Used, child: Values): Values {
 
 const globalsOf = ({ global }: Values): Values => (isValues(global) ? global : {});
 
-/** `given`: the user's values, or for a dependency those of its parent. */
+/** `given`: the user's values, or for a dependency the values from its parent. */
 export function resolveValues(
   chart: Chart,
   given: Values,
@@ -113,9 +113,9 @@ export function resolveValues(
     if (own !== undefined && !isValues(own))
       throw new ClusterError(
         'INVALID_ARGUMENT',
-        `${one.name}: expected the values of chart ${one.chart.metadata.name}, which are a map`,
+        `${one.name}: the values for chart ${one.chart.metadata.name} must be a map`,
       );
-    // Those of the parent have priority.
+    // The parent's globals take precedence.
     const global = overlay(globalsOf(own ?? {}), globalsOf(values));
     return resolveValues(one.chart, { ...own, global }, one.name, top ?? before);
   };

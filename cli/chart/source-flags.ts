@@ -14,19 +14,19 @@ export interface SourceFlags {
   readonly plainHttp?: boolean;
 }
 
-export const chartArgument = 'folder, archive or oci://REGISTRY/PATH/NAME of the chart';
+export const chartArgument = 'chart directory, archive or oci://REGISTRY/PATH/NAME';
 
 export function addRegistryFlags(command: Command): void {
   command
-    .option('--ca-file <file>', 'certificate authority of the registry')
-    .option('--insecure-skip-tls-verify', 'do not check the certificate of the registry')
+    .option('--ca-file <file>', "verify the registry's certificate using this CA bundle")
+    .option('--insecure-skip-tls-verify', "skip verification of the registry's TLS certificate")
     .option('--plain-http', 'connect to the registry without TLS');
 }
 
 export function addSourceFlags(command: Command): void {
   command.option(
     '--version <version>',
-    'version in the registry, as in 1.2.3 or ^1.2 (default: newest)',
+    'chart version or constraint in the registry, e.g. 1.2.3 or ^1.2 (default: latest)',
   );
   addRegistryFlags(command);
 }

@@ -1,4 +1,4 @@
-/** What templates of a chart can read: `.Values`, `.Release`, `.Chart`, `.Files`, `.Template` and others. */
+/** The built-in objects of chart templates: `.Values`, `.Release`, `.Chart`, `.Files`, `.Template` and others. */
 import { decodeText, version } from '#lib';
 import { globExpression, put, toYaml } from '#lib/chart-functions-io';
 import { TemplateObject } from '#lib/template';
@@ -12,7 +12,7 @@ export interface Release {
   readonly isUpgrade: boolean;
 }
 
-/** Text, or bytes if the file has none. */
+/** A string, or the bytes if the file is binary. */
 function contentOf(bytes: Uint8Array): unknown {
   const text = decodeText(bytes);
   return typeof text === 'string' ? text : bytes;
@@ -23,7 +23,7 @@ const textOf = (value: unknown): string => (typeof value === 'string' ? value : 
 const bytesOf = (content: unknown): Uint8Array =>
   content instanceof Uint8Array ? content : new TextEncoder().encode(textOf(content));
 
-/** Without folders. */
+/** Keyed by base name. */
 function byName(
   files: ReadonlyMap<string, unknown>,
   change: (content: unknown) => unknown,
@@ -55,7 +55,7 @@ function filesObject(files: ReadonlyMap<string, unknown>): TemplateObject {
   return made;
 }
 
-/** Templates do not read these with `.Files`. */
+/** Files that `.Files` does not expose. */
 const isOther = (path: string): boolean =>
   /^(?:templates\/|Chart\.(?:yaml|lock)$|values\.(?:yaml|schema\.json)$)/.test(path);
 

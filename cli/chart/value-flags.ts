@@ -1,4 +1,4 @@
-/** `-f` and `--set` with its variants, which all commands that render a chart have. */
+/** `-f`, `--set` and its variants, shared by all commands that render a chart. */
 import type { Command } from 'commander';
 import { decodeText, messageOf } from '#lib';
 import { UsageError } from '../cli.ts';
@@ -24,21 +24,25 @@ export function addValueFlags(command: Command): void {
   command
     .option(
       '-f, --values <file>',
-      'YAML file with values, - for standard input (repeatable)',
+      'read values from a YAML file, - for standard input (repeatable)',
       collect,
     )
-    .option('--set <key=value>', 'set values, as in a=1,b.c=x,list={x,y} (repeatable)', collect)
+    .option('--set <key=value>', 'set values, e.g. a=1,b.c=x,list={x,y} (repeatable)', collect)
     .option(
       '--set-string <key=value>',
-      'like --set, for values that are text (repeatable)',
+      'like --set, but values are always strings (repeatable)',
       collect,
     )
     .option('--set-file <key=file>', 'set a value to the content of a file (repeatable)', collect)
-    .option('--set-json <key=json>', 'like --set, for values in JSON (repeatable)', collect)
-    .option('--set-literal <key=value>', 'set a value to all that follows = (repeatable)', collect);
+    .option('--set-json <key=json>', 'like --set, but values are JSON (repeatable)', collect)
+    .option(
+      '--set-literal <key=value>',
+      'set a value to the literal string after = (repeatable)',
+      collect,
+    );
 }
 
-/** As in Helm, `--set` has priority over files, and the last of several values counts. */
+/** As in Helm, `--set` takes precedence over files, and the last value wins. */
 export async function readValues(cli: Cli, flags: ValueFlags): Promise<Values> {
   let values: Values = {};
   for (const path of flags.values ?? []) {
@@ -69,11 +73,11 @@ export async function readValues(cli: Cli, flags: ValueFlags): Promise<Values> {
   return values;
 }
 
-/** For a list of files, that of their contents. */
+/** For a list of files, returns the list of their contents. */
 async function contentOf(cli: Cli, file: unknown): Promise<unknown> {
   if (Array.isArray(file)) return await Promise.all(file.map((one) => contentOf(cli, one)));
   const path = String(file);
-  if (path === '') throw new UsageError('--set-file needs a file: use KEY=FILE');
+  if (path === '') throw new UsageError('--set-file requires a file: use KEY=FILE');
   const content = decodeText(await readFileData(cli, path));
   if (typeof content === 'string') return content;
   throw new UsageError(`${path}: ${content.problem}`);

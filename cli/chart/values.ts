@@ -1,4 +1,4 @@
-/** Values of charts: nested maps, which later sources change key by key. */
+/** Chart values: nested maps, which later sources override key by key. */
 import { put } from '#lib/chart-functions-io';
 
 export type Values = Readonly<Record<string, unknown>>;
@@ -8,7 +8,7 @@ export const isValues = (value: unknown): value is Values =>
 
 const depthMax = 100;
 
-/** Later values have priority; lists are replaced, and null removes a key, also one of `base`. */
+/** Later values take precedence; lists are replaced, and null removes a key, including one from `base`. */
 export function mergeValues(base: Values, over: Values, depth = 0): Values {
   if (depth > depthMax) throw new RangeError(`values nested deeper than ${depthMax}`);
   const merged: Record<string, unknown> = {};
@@ -23,7 +23,7 @@ export function mergeValues(base: Values, over: Values, depth = 0): Values {
   return merged;
 }
 
-/** As `mergeValues`, but null stays, to remove a key of what the result is merged into. */
+/** Like `mergeValues`, but keeps nulls, so that they remove keys when the result is merged later. */
 export function overlay(base: Values, over: Values): Values {
   const merged: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(base)) put(merged, key, value);
@@ -44,7 +44,7 @@ export function valueAt(values: Values, path: string): unknown {
   return value;
 }
 
-/** Values that have only this one, at a path. */
+/** Builds a map that contains only `value`, at `path`. */
 export function valuesWith(path: string, value: unknown): Values {
   return path.split('.').reduceRight<unknown>((inner, key) => {
     const outer: Record<string, unknown> = {};

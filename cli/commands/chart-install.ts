@@ -14,7 +14,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Installs an application from a chart, and waits until all its services are healthy. If one fails, everything is removed again.',
+        'Installs a chart and waits until all its services are healthy. If one fails, everything that was installed is removed.',
       )
       .argument('<NAME>', 'name of the new release')
       .argument('<CHART>', chartArgument);
@@ -37,13 +37,13 @@ async function install(
 ): Promise<void> {
   const values = await readValues(cli, options);
   const connection = await cli.connect();
-  const present = await findRelease(connection, name);
+  const current = await findRelease(connection, name);
   const isLeftOver =
-    present?.stack.status?.state === StackState.FAILED && present.stack.lastGoodRevision === 0;
-  if (present !== undefined && !isLeftOver)
+    current?.stack.status?.state === StackState.FAILED && current.stack.lastGoodRevision === 0;
+  if (current !== undefined && !isLeftOver)
     throw new ClusterError(
       'ALREADY_EXISTS',
-      `release ${name} exists: use 'tsctl chart upgrade', or another name`,
+      `release ${name} already exists: use 'tsctl chart upgrade' or choose another name`,
     );
-  await installRelease(cli, connection, { name, reference, values, present }, options);
+  await installRelease(cli, connection, { name, reference, values, current }, options);
 }

@@ -16,7 +16,7 @@ interface Options extends Omit<SourceFlags, 'version'>, ValueFlags {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<CHART...>', 'folders or archives of charts')
+      .argument('<CHART...>', 'chart directories or archives')
       .option('--strict', 'also fail on warnings')
       .option('--quiet', 'only print warnings and errors');
     addValueFlags(command);

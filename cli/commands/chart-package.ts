@@ -17,16 +17,13 @@ interface Options extends Omit<SourceFlags, 'version'> {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<FOLDER...>', 'folders of charts')
-      .option('-d, --destination <folder>', 'where to write the archive', '.')
-      .option('--version <version>', 'version of the chart, instead of that in Chart.yaml')
-      .option(
-        '--app-version <version>',
-        'version of the application, instead of that in Chart.yaml',
-      );
+      .argument('<FOLDER...>', 'chart directories')
+      .option('-d, --destination <folder>', 'directory to write the archive to', '.')
+      .option('--version <version>', 'override the version in Chart.yaml')
+      .option('--app-version <version>', 'override the appVersion in Chart.yaml');
     addRegistryFlags(command);
     addExamples(command, [
-      '# Writes web-1.0.0.tgz, with all charts that it depends on',
+      '# Write web-1.0.0.tgz, including all dependencies',
       'tsctl chart package charts/web',
     ]);
     command.action(

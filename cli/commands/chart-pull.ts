@@ -17,10 +17,10 @@ interface Options extends SourceFlags {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<CHART>', 'oci://REGISTRY/PATH/NAME of the chart')
-      .option('-d, --destination <folder>', 'where to write the archive', '.')
+      .argument('<CHART>', 'chart reference: oci://REGISTRY/PATH/NAME')
+      .option('-d, --destination <folder>', 'directory to write the archive to', '.')
       .option('--untar', 'unpack the archive')
-      .option('--untardir <folder>', 'where to unpack it, within the destination', '.');
+      .option('--untardir <folder>', 'directory to unpack into, relative to the destination', '.');
     addSourceFlags(command);
     addExamples(command, [
       'tsctl chart pull oci://registry.example/charts/web --version ^1.2',

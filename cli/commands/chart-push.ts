@@ -12,8 +12,8 @@ import { readDataFile } from '#lib/text-file-io';
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<CHART>', "archive of 'tsctl chart package', or a folder")
-      .argument('<REGISTRY>', 'oci://REGISTRY[/PATH]; the name of the chart is added');
+      .argument('<CHART>', "chart directory, or an archive from 'tsctl chart package'")
+      .argument('<REGISTRY>', 'oci://REGISTRY[/PATH]; the chart name is appended');
     addRegistryFlags(command);
     addExamples(command, [
       'docker login registry.example',

@@ -25,16 +25,16 @@ export const command: CommandModule = {
       .argument('[CHART]', chartArgument)
       .option(
         '-s, --show-only <template>',
-        'only show this file, as in templates/web.yaml or charts/*/templates/* (repeatable)',
+        'only show this file, e.g. templates/web.yaml or charts/*/templates/* (repeatable)',
         collect,
       )
-      .option('--is-upgrade', 'render as for an upgrade')
-      .option('--skip-tests', 'leave out templates/tests');
+      .option('--is-upgrade', 'render as an upgrade (sets .Release.IsUpgrade)')
+      .option('--skip-tests', 'omit templates/tests from the output');
     addValueFlags(command);
     addSourceFlags(command);
     addExamples(command, [
       'tsctl chart template shop charts/web --set replicas=3',
-      '# The whole project in its normal form',
+      '# Show the whole project in canonical form',
       'tsctl chart template charts/web | tsctl stack config -c -',
     ]);
     command.action(async (first: string, second: string | undefined, options: Options) => {

@@ -22,18 +22,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Runs the tests of a release: the services in templates/tests of its chart, one after the other.',
+        "Runs a release's tests: the services in its chart's templates/tests, one at a time.",
       )
       .argument('<NAME>', 'name of the release')
       .option('--logs', 'also print the output of tests that succeed')
-      .option('--timeout <duration>', 'for each test', '5m');
+      .option('--timeout <duration>', 'time to wait for each test', '5m');
     addExamples(command, ['tsctl chart test site', 'tsctl chart test --logs site']);
     command.action(async (name: string, options: Options) => {
       const timeoutMs = parseDuration('--timeout', options.timeout) || Infinity;
       const connection = await cli.connect();
       const { tests } = (await requireRelease(connection, name)).spec;
-      if (tests.length === 0)
-        throw new ClusterError('NOT_FOUND', `the chart of release ${name} has no tests`);
+      if (tests.length === 0) throw new ClusterError('NOT_FOUND', `release ${name} has no tests`);
       let failed = 0;
       for (const test of tests)
         if (!(await runTest(cli, connection, test, timeoutMs, options.logs === true))) failed++;
@@ -46,8 +45,8 @@ export const command: CommandModule = {
   },
 };
 
-/** Not a part of the stack, whose next deployment would otherwise remove it. */
-function onItsOwn(spec: ServiceSpec): ServiceSpec {
+/** Detaches the test from the stack, whose next deployment would otherwise remove it. */
+function withoutStackLabel(spec: ServiceSpec): ServiceSpec {
   const { [stackLabel]: _, ...labels } = spec.labels;
   return { ...spec, labels };
 }
@@ -62,7 +61,7 @@ async function removeTest(cli: Cli, connection: Connection, ref: string): Promis
   }
 }
 
-/** Prints the result; returns whether the test has succeeded. */
+/** Prints the result; returns whether the test passed. */
 async function runTest(
   cli: Cli,
   connection: Connection,
@@ -71,10 +70,10 @@ async function runTest(
   hasLogs: boolean,
 ): Promise<boolean> {
   const { name } = spec;
-  // Of an earlier run that was interrupted.
+  // Clean up after an interrupted run.
   await removeTest(cli, connection, name);
   const { service } = await connection.call(ControlService.createService, {
-    spec: onItsOwn(spec),
+    spec: withoutStackLabel(spec),
   });
   const id = service?.id ?? '';
   let problem = '';

@@ -8,10 +8,10 @@ import type { RemovalFlags } from '../stack/remove-stacks.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Removes releases, and waits until they are gone. Volumes are kept.')
+      .description('Uninstalls releases and waits until they are removed. Volumes are kept.')
       .argument('<NAME...>', 'names of releases')
-      .option('-v, --volumes', 'also remove the volumes, with their data');
-    addWaitFlags(command, 'exit immediately instead of waiting until everything is gone');
+      .option('-v, --volumes', 'also remove the volumes and their data');
+    addWaitFlags(command, 'exit immediately instead of waiting for the removal to finish');
     addExamples(command, ['tsctl chart uninstall site']);
     command.action(async (names: readonly string[], options: RemovalFlags) => {
       const connection = await cli.connect();

@@ -1,7 +1,7 @@
 import { addReleaseFlags, installRelease } from '../chart/install-release.ts';
 import type { ReleaseFlags } from '../chart/install-release.ts';
 import { findRelease, requireRelease, valuesOf } from '../chart/release.ts';
-import type { PresentRelease } from '../chart/release.ts';
+import type { CurrentRelease } from '../chart/release.ts';
 import { chartArgument } from '../chart/source-flags.ts';
 import { readValues } from '../chart/value-flags.ts';
 import { overlay } from '../chart/values.ts';
@@ -19,32 +19,29 @@ interface Options extends ReleaseFlags {
   readonly resetThenReuseValues?: boolean;
 }
 
-/** As in Helm, an upgrade without values keeps those of the release. */
-function valuesAfter(present: PresentRelease | undefined, given: Values, options: Options): Values {
+/** As in Helm, an upgrade without values keeps the release's values. */
+function valuesAfter(current: CurrentRelease | undefined, given: Values, options: Options): Values {
   const { resetThenReuseValues = Object.keys(given).length === 0 } = options;
   const { resetValues = false, reuseValues = resetThenReuseValues } = options;
-  if (present === undefined || resetValues || !reuseValues) return given;
-  return overlay(valuesOf(present), given);
+  if (current === undefined || resetValues || !reuseValues) return given;
+  return overlay(valuesOf(current), given);
 }
 
 export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'Upgrades a release to another version of its chart, or to other values. If a service fails, what ran before is restored.',
+        'Upgrades a release to a new chart version or new values. If a service fails, the release is rolled back.',
       )
       .argument('<NAME>', 'name of the release')
       .argument('<CHART>', chartArgument)
       .option('-i, --install', 'install the release if it does not exist')
-      .option('--reuse-values', 'keep the values of the release, and add those that are given')
+      .option('--reuse-values', "reuse the release's values and merge in any overrides")
       .option(
         '--reset-values',
-        'start from the defaults of the chart (default if values are given)',
+        "reset values to the chart's defaults (default if values are given)",
       )
-      .option(
-        '--reset-then-reuse-values',
-        'like --reuse-values, with the defaults of the new chart',
-      );
+      .option('--reset-then-reuse-values', "like --reuse-values, with the new chart's defaults");
     addReleaseFlags(command);
     addExamples(command, [
       '# Show what would change, and on which nodes new tasks would run',
@@ -64,7 +61,7 @@ async function upgrade(cli: Cli, name: string, reference: string, options: Optio
   const given = await readValues(cli, options);
   const connection = await cli.connect();
   const find = options.install === true ? findRelease : requireRelease;
-  const present = await find(connection, name);
-  const values = valuesAfter(present, given, options);
-  await installRelease(cli, connection, { name, reference, values, present }, options);
+  const current = await find(connection, name);
+  const values = valuesAfter(current, given, options);
+  await installRelease(cli, connection, { name, reference, values, current }, options);
 }

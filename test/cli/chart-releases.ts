@@ -74,7 +74,7 @@ test('a release is a stack with its chart, its values and its tests', async (t) 
   t.notRegex(spec?.chart?.values ?? '', /hunter2/);
   t.regex(
     (await tsctl(manager, ['chart', 'install', 'db', chart, ...set])).err,
-    /release db exists/,
+    /release db already exists/,
   );
 });
 
@@ -98,10 +98,10 @@ test('an upgrade reuses values, and keeps secrets that the cluster does not retu
     join(chart, 'templates/more.yaml'),
     'x-p: {{ .Values.password }}\nservices: {db: {hostname: "{{ .Values.password }}"}}\n',
   );
-  t.regex((await ask('upgrade', 'db', chart)).err, /a secret value is needed again/);
+  t.regex((await ask('upgrade', 'db', chart)).err, /cannot reuse a secret value/);
 });
 
-test('stacks of other origin are left alone', async (t) => {
+test('stacks that were not installed from a chart are left alone', async (t) => {
   const { chart } = chartFolder(t, 'db', files);
   const manager = new Manager();
   manager.spec = StackSpec.create({ name: 'db' });
@@ -117,7 +117,7 @@ test('stacks of other origin are left alone', async (t) => {
     );
 });
 
-test('a release that is missing does not keep the others', async (t) => {
+test('a missing release does not prevent uninstalling the others', async (t) => {
   const { chart } = chartFolder(t, 'db', files);
   const manager = new Manager();
   await tsctl(manager, ['chart', 'install', 'db', chart, '-d', '--set', 'password=a']);

@@ -1,6 +1,6 @@
 /**
- * The charts in `charts/`: without findings of lint, and rendered as in `test/charts/NAME.yaml`, which `UPDATE=1 ava` writes. The
- * values are in `NAME.values.yaml`.
+ * The charts in `charts/` pass lint, and render as in `test/charts/NAME.yaml`, which `UPDATE=1 ava` writes. The values
+ * are in `NAME.values.yaml`.
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ for (const name of names) {
     t.is(out, readFileSync(golden, 'utf8'));
   });
 
-  test(`${name} has no mistakes, a README and a schema`, async (t) => {
+  test(`${name} passes lint, and has a README and a schema`, async (t) => {
     const { code, out } = await tsctl(new FakeDaemon(), [
       'chart',
       'lint',

@@ -1,4 +1,4 @@
-/** `--set` and its variants with the results of Helm's documentation, and how values reach dependencies. */
+/** `--set` and its variants, with results from Helm's documentation, and how values reach dependencies. */
 import test from 'ava';
 import { assign } from '#cli/chart/assignments';
 import type { AssignmentKind } from '#cli/chart/assignments';
@@ -41,21 +41,21 @@ for (const [text, values, kind = 'typed'] of assigned)
   test(`--set as ${kind}: ${text}`, (t) => t.deepEqual(assign({}, text, kind), values));
 
 const wrong: readonly (readonly [string, RegExp])[] = [
-  ['name1=value1,,,,name2=value2', /a key is empty/],
+  ['name1=value1,,,,name2=value2', /empty key/],
   ['name1,name2=value2', /name1 has no value: use KEY=VALUE/],
-  ['name1.=name2', /a key is empty/],
-  ['name1={1021,902', /'}' is missing/],
+  ['name1.=name2', /empty key/],
+  ['name1={1021,902', /missing '}'/],
   ['list[-20]=bar', /an index must be a number/],
   ['list[99999999]=bar', /an index must be a number/],
-  ['illegal[0]name.foo=bar', /text after an index/],
+  ['illegal[0]name.foo=bar', /unexpected text after an index/],
   [`${'a.'.repeat(40)}a=1`, /nested deeper than/],
 ];
 for (const [text, message] of wrong)
-  test(`--set is refused: ${text.slice(0, 40)}`, (t) => {
+  test(`--set is rejected: ${text.slice(0, 40)}`, (t) => {
     t.throws(() => assign({}, text, 'typed'), { instanceOf: SyntaxError, message });
   });
 
-test('values keep what is not assigned, and __proto__ is a key like others', (t) => {
+test('unassigned values are kept, and __proto__ is an ordinary key', (t) => {
   t.deepEqual(assign({ a: { b: 1, c: [1, 2] } }, 'a.c[1]=3,a.d=4', 'typed'), {
     a: { b: 1, c: [1, 3], d: 4 },
   });
@@ -65,7 +65,7 @@ test('values keep what is not assigned, and __proto__ is a key like others', (t)
   t.is(({} as { readonly polluted?: number }).polluted, undefined);
 });
 
-test('YAML is read as by Helm, and errors have a place', (t) => {
+test('YAML is parsed as in Helm, and errors have a location', (t) => {
   t.deepEqual(readChartYaml('v', 'a: no\nb: 0440\nc: "yes"\nd: 1.10\n'), {
     a: false,
     b: 288,
@@ -124,7 +124,7 @@ test('dependencies get the values under their name, and global ones', async (t) 
   t.like(values['db'], { size: 2, user: 'me' });
 });
 
-test('charts of version v1 have their dependencies in requirements.yaml', async (t) => {
+test('v1 charts list their dependencies in requirements.yaml', async (t) => {
   const [head = '', listed = ''] = shop['Chart.yaml'].split('dependencies:\n');
   const old = {
     ...shop,
@@ -143,7 +143,7 @@ test('charts of version v1 have their dependencies in requirements.yaml', async 
   });
 });
 
-test('import-values only add what the parent does not set; the first of several counts', async (t) => {
+test('import-values only add what the parent does not set; the first one wins', async (t) => {
   const chart = await chartOf(shop);
   t.like(resolveValues(chart, {}).values, { imported: 'shop', host: 'db' });
   t.is(resolveValues(chart, { host: 'user' }).values['host'], 'user');
@@ -155,7 +155,7 @@ test('import-values only add what the parent does not set; the first of several 
   t.like(resolveValues(two, { cache }).values, { host: 'db', port: 80 });
 });
 
-test('a condition can be a default of the dependency', async (t) => {
+test("a condition can come from the dependency's defaults", async (t) => {
   const files = { ...shop, 'charts/db/values.yaml': 'enabled: false\n' };
   const names = (chart: Chart, given: object): readonly string[] =>
     resolveValues(chart, given as Readonly<Record<string, unknown>>).charts.map(({ name }) => name);
@@ -163,7 +163,7 @@ test('a condition can be a default of the dependency', async (t) => {
   t.deepEqual(names(await chartOf(files), { db: { enabled: true } }), ['db']);
 });
 
-test('a null removes a default of a dependency, also a global one', async (t) => {
+test("null removes a dependency's default, including a global one", async (t) => {
   const files = {
     ...shop,
     'charts/db/values.yaml': `${shop['charts/db/values.yaml']}global: {a: {b: 1, c: 1}}\n`,
@@ -188,15 +188,15 @@ test('conditions and tags turn dependencies on and off; a null removes a default
   t.false('port' in resolveValues(chart, { port: null }).values);
 });
 
-test('a dependency with another version is missing', async (t) => {
+test('a dependency with the wrong version counts as missing', async (t) => {
   const other = { ...shop, 'charts/db/Chart.yaml': 'apiVersion: v2\nname: db\nversion: 2.0.0\n' };
   const chart = await chartOf(other);
   t.throws(() => resolveValues(chart, {}), {
-    message: /depends on db \^1\.0\.0, which is not in its folder/,
+    message: /depends on db \^1\.0\.0, which is missing in its charts/,
   });
 });
 
-test('schemas of dependencies count, and errors name the value', async (t) => {
+test('schemas of dependencies apply, and errors name the value', async (t) => {
   const chart = await chartOf(shop);
   await t.notThrowsAsync(checkValues(resolveValues(chart, {})));
   await t.throwsAsync(checkValues(resolveValues(chart, { db: { size: 'big', usr: 'x' } })), {
@@ -205,7 +205,7 @@ test('schemas of dependencies count, and errors name the value', async (t) => {
   });
 });
 
-test('a pattern of a schema cannot hang', async (t) => {
+test('a schema pattern cannot hang validation', async (t) => {
   const schema = '{"properties":{"a":{"pattern":"^(x+)+$"}}}';
   const chart = await chartOf({
     'Chart.yaml': shop['charts/db/Chart.yaml'],
@@ -221,7 +221,7 @@ const badMetadata: readonly (readonly [string, string])[] = [
   ['apiVersion: v2\nversion: 1.0.0', 'shop/Chart.yaml: name is missing'],
   [
     'apiVersion: v2\nname: a/b\nversion: 1.0.0',
-    'shop/Chart.yaml: name: must have only letters, digits, ., _ and -',
+    'shop/Chart.yaml: name: may contain only letters, digits, ., _ and -',
   ],
   [
     'apiVersion: v2\nname: a\nversion: new',
@@ -229,11 +229,13 @@ const badMetadata: readonly (readonly [string, string])[] = [
   ],
 ];
 for (const [text, message] of badMetadata)
-  test(`an invalid Chart.yaml is refused: ${message}`, async (t) => {
+  test(`an invalid Chart.yaml is rejected: ${message}`, async (t) => {
     await t.throwsAsync(chartOf({ 'Chart.yaml': text }), { message });
   });
 
-test('a chart cannot be unpacked outside of its folder through its name', async (t) => {
+test("a chart's name cannot make it unpack outside its folder", async (t) => {
   const text = 'apiVersion: v2\nname: ..\nversion: 1.0.0';
-  await t.throwsAsync(chartOf({ 'Chart.yaml': text }), { message: /name: must have only letters/ });
+  await t.throwsAsync(chartOf({ 'Chart.yaml': text }), {
+    message: /name: may contain only letters/,
+  });
 });

@@ -11,7 +11,7 @@ const run = (...args: readonly string[]) => tsctl(new FakeDaemon(), ['chart', ..
 const service = 'services:\n  {{ .Chart.Name }}:\n    image: {{ .Values.image }}\n';
 const simple = { 'values.yaml': 'image: nginx\n', 'templates/web.yaml': service };
 
-test('template prints Compose documents, in which dollar signs are no variables', async (t) => {
+test('template prints Compose documents, in which dollar signs are escaped', async (t) => {
   const { chart } = chartFolder(t, 'web', {
     ...simple,
     'templates/_helpers.tpl': '{{define "web.x"}}x{{end}}',
@@ -31,7 +31,7 @@ test('template prints Compose documents, in which dollar signs are no variables'
   t.regex((await run('template', chart, '-s', 'templates/gone.yaml')).err, /renders no such file/);
 });
 
-test('templates read files of the chart, and those of dependencies their own values', async (t) => {
+test("templates read the chart's files, and dependency templates read their own values", async (t) => {
   const { chart } = chartFolder(t, 'shop', {
     'Chart.yaml':
       'apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{name: db, version: 1.x, repository: "file://../db"}]\n',
@@ -53,7 +53,7 @@ test('templates read files of the chart, and those of dependencies their own val
   );
 });
 
-test('files of a chart can be read as lines, configs and secrets', async (t) => {
+test('chart files can be read as lines, configs and secrets', async (t) => {
   const { chart } = chartFolder(t, 'shop', {
     'conf/a.conf': 'one\ntwo\n',
     'templates/.shop.yaml.swp': '{{',
@@ -72,7 +72,7 @@ test('files of a chart can be read as lines, configs and secrets', async (t) => 
   );
 });
 
-test('--show-only is a file of the chart, not of its dependencies, or a pattern', async (t) => {
+test('--show-only selects a file of the chart itself, or files by pattern', async (t) => {
   const { chart } = chartFolder(t, 'shop', {
     'charts/db/Chart.yaml': 'apiVersion: v2\nname: db\nversion: 1.0.0\n',
     'charts/db/templates/x.yaml': 'x-a: db',
@@ -82,7 +82,7 @@ test('--show-only is a file of the chart, not of its dependencies, or a pattern'
   t.regex((await run('template', chart, '-s', 'charts/*/templates/x*')).out, /x-a: db\n$/);
 });
 
-test('of several definitions, that in the highest folder counts, then the first by name', async (t) => {
+test('among duplicate definitions, the shallowest folder wins, then the first by name', async (t) => {
   const definition = (text: string): string => `{{define "name"}}${text}{{end}}`;
   const files = {
     'charts/db/Chart.yaml': 'apiVersion: v2\nname: db\nversion: 1.0.0\n',
@@ -97,7 +97,7 @@ test('of several definitions, that in the highest folder counts, then the first 
   t.regex(await nameIn(own), /x-name: b\n/);
 });
 
-test('values come from files, then flags; a mistake is a usage error', async (t) => {
+test('values come from files, then flags; invalid input is a usage error', async (t) => {
   const { top, chart } = chartFolder(t, 'web', {
     'templates/x.yaml': 'x-v: {{ toJson .Values }}\n',
     'values.yaml': 'a: 1\nb: {c: 1, d: 1}\n',
@@ -118,12 +118,12 @@ test('values come from files, then flags; a mistake is a usage error', async (t)
   });
   t.like(await run('template', join(top, 'none')), {
     code: 1,
-    err: `tsctl: ${top}/none: no such folder or archive\n`,
+    err: `tsctl: ${top}/none: no such directory or archive\n`,
   });
   t.like(await run('template', 'https://example.org/web.tgz'), { code: 1 });
 });
 
-test('lint lists what is wrong, and fails on errors', async (t) => {
+test('lint lists problems, and fails on errors', async (t) => {
   const good = chartFolder(t, 'web', { ...simple, 'values.schema.json': '{}' });
   t.like(await run('lint', good.chart), {
     code: 0,
@@ -151,7 +151,7 @@ test('lint names the values that a chart needs', async (t) => {
   t.regex((await run('lint', wrong.chart)).out, /\[ERROR\] .*db\.yaml:1:8: .*wrong number of args/);
 });
 
-test('all that a cluster cannot run is named with its place in the rendered files', async (t) => {
+test('unsupported attributes are reported with their location in the rendered files', async (t) => {
   const { chart } = chartFolder(t, 'db', {
     'templates/db.yaml':
       'services:\n  a: {image: a, gpus: all}\n  b: {image: b, use_api_socket: true}\n',
@@ -164,7 +164,7 @@ test('all that a cluster cannot run is named with its place in the rendered file
   );
 });
 
-test('a package contains the dependencies, leaves out ignored files, and is the same each time', async (t) => {
+test('a package includes dependencies, omits ignored files, and is reproducible', async (t) => {
   const { top, chart } = chartFolder(t, 'shop', {
     'Chart.yaml':
       '# The shop.\napiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{name: db, version: 1.x, repository: "file://../db"}]\n',
@@ -189,11 +189,11 @@ test('a package contains the dependencies, leaves out ignored files, and is the 
   t.regex(out, /x-n: \.helmignore deep\/keep\.log deep\/notes\/x\n/);
 });
 
-test('files outside of the chart and broken archives are refused', async (t) => {
+test('files outside the chart and broken archives are rejected', async (t) => {
   const { top, chart } = chartFolder(t, 'web', simple);
   writeFileSync(join(top, 'secret'), 'x');
   symlinkSync('../secret', join(chart, 'link'));
-  t.regex((await run('template', chart)).err, /link: the link leads out of the chart/);
+  t.regex((await run('template', chart)).err, /link: the symlink points outside the chart/);
   writeFileSync(join(top, 'web.tgz'), 'no archive');
   t.like(await run('template', join(top, 'web.tgz')), { code: 1 });
   mkdirSync(join(top, 'empty'));
@@ -203,7 +203,7 @@ test('files outside of the chart and broken archives are refused', async (t) => 
   );
 });
 
-test('push and pull use a registry with the login of docker', async (t) => {
+test("push and pull authenticate with docker's credentials", async (t) => {
   t.is(whyNoRegistry(), undefined);
   const registry = await startRegistry();
   t.teardown(() => registry.stop());
@@ -232,7 +232,7 @@ test('push and pull use a registry with the login of docker', async (t) => {
   t.regex((await ask('template', `${home}/web`, '--version', '1.0.0')).out, /image: nginx/);
   t.regex(
     (await ask('pull', `${home}/web`, '--version', '^3')).err,
-    /has no version \^3: there are /,
+    /has no version \^3; available versions: /,
   );
   t.regex((await ask('pull', `${home}/none`)).err, /none: not found/);
   const stranger = ['chart', 'pull', `${home}/web`, '--insecure-skip-tls-verify'];

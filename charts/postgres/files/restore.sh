@@ -1,4 +1,4 @@
-# Replaces the content of the database by that of a backup, in one transaction.
+# Replaces the database's contents with a backup, in one transaction.
 set -eu
 export PGPASSWORD="$(cat /run/secrets/password)"
 name=$1

@@ -1,5 +1,5 @@
-# Runs one server of the cluster. The first servers create the cluster; a later one joins it as a replica. It is healthy when
-# it has all data, so that an update then goes on to the next server.
+# Runs one server of the cluster. The first servers create the cluster; later ones join it as replicas. A server is
+# healthy once it has all its data, and only then does a rolling update move on to the next one.
 
 ask() { # HOST COMMAND...
   (timeout 3 redis-cli -h "$@" | tr -d '\r') 2>/dev/null
@@ -29,14 +29,14 @@ all_alone() {
 
 create() {
   found=$(all_alone) || return
-  # redis-cli takes the masters from the start of the list, and gives them replicas from its end. When hosts take turns, a
-  # master and its replica are on different ones.
+  # redis-cli picks masters from the start of the list and their replicas from the end. Interleaving the hosts puts a
+  # master and its replica on different hosts.
   list=$(echo "$found" | awk '{ print turn[$1]++, $1, $2 }' | sort -k1n -k2 | awk '{ print $3 }')
   echo "creating the cluster: $(echo $list)"
   redis-cli --cluster create $list --cluster-replicas "$REPLICAS" --cluster-yes
 }
 
-# The master with the fewest replicas, if possible on another host. None while a replica has yet to take over.
+# The master with the fewest replicas, preferably on another host. Prints nothing while a failover is pending.
 poorest_master() {
   awk -v own="$NODE" '
     { split($2, at, ","); host[$1] = at[2] }
@@ -77,8 +77,8 @@ join() {
   return $found
 }
 
-# Every master needs a replica before it can stop: of a master that has two more than another, one moves there. If possible it
-# is one on another host than its new master.
+# Every master needs a replica before it can stop. If a master has two more replicas than another, one of them moves
+# over, preferably one that is not on its new master's host.
 balance() {
   master=$(members | awk '
     { split($2, at, ","); host[$1] = at[2] }
@@ -121,7 +121,7 @@ keep_joined() {
   done
 }
 
-# The others forget this server at once: its successor must not take it for the replica of a master.
+# Makes the others forget this server immediately, so that its replacement does not count it as a master's replica.
 forget_this() {
   id=$(members | awk '/myself/ { print $1 }')
   for at in $(members | awk '!/myself/ && $3 !~ /fail|noaddr|handshake/ { split($2, at, ":"); print at[1] }'); do
@@ -129,7 +129,7 @@ forget_this() {
   done
 }
 
-# A master stops after a replica has taken over. Without other servers, the whole service is being removed.
+# A master stops after a replica has taken over. If no other server responds, the whole service is being removed.
 leave() {
   while is_master && [ -n "$(for name in $(others); do ask "$name" ping; done)" ]; do
     id=$(members | awk '/myself/ { print $1 }')
