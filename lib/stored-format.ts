@@ -7,7 +7,7 @@ import { ClusterError } from './errors.ts';
 export function newerFormat(what: string, found: string, known: number | string): ClusterError {
   return new ClusterError(
     'NEWER_FORMAT',
-    `${what} was written by a newer version of Tessera: it has ${found}, and this version knows ${known}. Nothing was changed: switch back to the newer version`,
+    `${what} was written by a newer version of Tessera: it has ${found}, and this version supports ${known}. Nothing was changed: switch back to the newer version`,
   );
 }
 

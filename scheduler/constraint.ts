@@ -52,7 +52,7 @@ export function parseKey(text: string): ConstraintKey | undefined {
 function invalid(text: string, problem: string): ClusterError {
   return new ClusterError(
     'INVALID_SPEC',
-    `constraint "${text}": ${problem}: use KEY==VALUE or KEY!=VALUE, as in node.labels.zone==a`,
+    `constraint "${text}": ${problem}: use KEY==VALUE or KEY!=VALUE, e.g. node.labels.zone==a`,
     { details: { constraint: text } },
   );
 }

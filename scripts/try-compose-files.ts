@@ -60,7 +60,7 @@ const kindOf = (remark: string): string =>
     .replaceAll(/\b(services|volumes|networks|secrets|configs)\.[\w-]+/g, '$1.*')
     .replaceAll(/\[\d+\]/g, '[]')
     .replaceAll(/'[^']*'|\/\S+/g, '…')
-    .replace(/: do you mean.*/, '')
+    .replace(/: did you mean.*/, '')
     .trim();
 
 const [folder] = process.argv.slice(2);

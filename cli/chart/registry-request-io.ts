@@ -88,7 +88,7 @@ export class RegistryConnection {
     if (second.status !== 401 && second.status !== 403) return second;
     throw new ClusterError(
       'REGISTRY_UNAUTHORIZED',
-      `${this.#host} refused the login: run 'docker login ${this.#host}' first`,
+      `${this.#host}: authentication failed: run 'docker login ${this.#host}' first`,
     );
   }
 

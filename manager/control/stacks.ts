@@ -54,7 +54,7 @@ async function explained<T>(name: string, write: Promise<T>): Promise<T> {
     if (!isOversize(error)) throw error;
     throw new ClusterError(
       'LIMIT_EXCEEDED',
-      `stack ${name} is too large to be deployed as one: split it, or create its largest configs with` +
+      `stack ${name} is too large to deploy in one transaction: split it, or create its largest configs with` +
         ` 'tsctl config create' and declare them as external (${String((error as Error).message)})`,
       { cause: error },
     );

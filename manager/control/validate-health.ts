@@ -46,7 +46,7 @@ export function validateHealthCheck(
     if (!pathPattern.test(test.http.path))
       throw invalid(
         `${at}.http.path`,
-        `invalid ${flag}-http ${quoted(test.http.path)}: use [PORT]/PATH, as in 8080/healthz`,
+        `invalid ${flag}-http ${quoted(test.http.path)}: use [PORT]/PATH, e.g. 8080/healthz`,
       );
   }
   if (test?.kind === 'tcpPort')

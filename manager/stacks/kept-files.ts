@@ -14,7 +14,7 @@ export function withKeptFiles(tx: ReadTransaction, given: StackSpec): StackSpec 
       if (present === undefined || present.spec?.labels[stackLabel] !== given.name)
         throw new ClusterError(
           'NOT_FOUND',
-          `stack ${given.name} has no ${kind} ${name} whose content could be kept: give it again`,
+          `stack ${given.name} has no ${kind} ${name} whose content could be kept: provide it again`,
         );
       return { ...one, data: present.data, isKept: false };
     });

@@ -126,7 +126,7 @@ test('a plan is written to a file that only its owner can read, and applied late
   t.like(replicas(), { replicated: { replicas: 5 } });
   const again = await client.run(`apply -d ${path}`);
   t.is(again.code, 1);
-  t.regex(again.err, /nothing was changed, .*: service web is as planned already/);
+  t.regex(again.err, /nothing was changed, .*: service web already matches the plan/);
 });
 
 test('a chart is planned like its stack; a dry run with errors exits with 1', async (t) => {

@@ -159,7 +159,7 @@ test('a backup of a Raft cluster can be restored to etcd', async (t) => {
   t.is((await info(two)).clusterId, clusterId);
   await createService(two, 'new');
   // Existing state is never replaced.
-  await t.throwsAsync(make('host3'), { message: /etcd already has state of this cluster/ });
+  await t.throwsAsync(make('host3'), { message: /etcd already has state for this cluster/ });
   t.deepEqual(await serviceNames(two), ['kept', 'new']);
   await two.stop();
   await two.start();

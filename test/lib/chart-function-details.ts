@@ -100,7 +100,7 @@ for (const [title, cases] of Object.entries(outputs))
 
 const mistakes: readonly (readonly [string, RegExp])[] = [
   ['{{lookup "v1" "Secret" "" "x"}}', /x:1:2: .*lookup: charts cannot read the cluster: pass /],
-  ['{{genCA "x" 1}}', /genCA: charts make no keys and certificates/],
+  ['{{genCA "x" 1}}', /genCA: charts cannot generate keys or certificates/],
   ['{{upper "a" "b"}}', /error calling upper: wrong number of args: want 1 got 2$/],
   ['{{.Values.none.a}}', /nil pointer evaluating \.a$/],
   ['{{(.Values.ports).none.a}}', /nil pointer evaluating \.a$/],

@@ -7,6 +7,6 @@ test('stored data in a newer format is rejected with a clear error, older format
   t.throws(() => requireKnownFormat('keys.json', { format: 3 }, 2), {
     code: 'NEWER_FORMAT',
     message:
-      'keys.json was written by a newer version of Tessera: it has format 3, and this version knows format 2. Nothing was changed: switch back to the newer version',
+      'keys.json was written by a newer version of Tessera: it has format 3, and this version supports format 2. Nothing was changed: switch back to the newer version',
   });
 });

@@ -73,7 +73,7 @@ function requireDeclared(
       ? `for a directory ${/^[./~]/.test(name) ? "use 'type: bind'" : `write './${name}'`}`
       : known === undefined
         ? `declare it under '${kind}s'`
-        : `do you mean '${known}'?`;
+        : `did you mean '${known}'?`;
   refuse(path, `undefined ${kind} '${name}': ${advice}`);
 }
 

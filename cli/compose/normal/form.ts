@@ -133,7 +133,7 @@ function unknownIn(node: MapNode, attributes: Attributes, spot: Spot): readonly 
       ? ": a service belongs under 'services'"
       : known === undefined
         ? ''
-        : `: do you mean '${known}'?`;
+        : `: did you mean '${known}'?`;
     return [spot.attribute(name).problem(value, `unknown attribute${advice}`)];
   });
 }

@@ -44,7 +44,7 @@ export function oneOf<T extends string>(...choices: readonly T[]): Form<T> {
     const choice = choices.find((known) => known === text);
     if (choice !== undefined || text === '') return choice;
     const known = nearest(text, choices);
-    const advice = known === undefined ? `use ${choices.join(', ')}` : `do you mean '${known}'?`;
+    const advice = known === undefined ? `use ${choices.join(', ')}` : `did you mean '${known}'?`;
     throw new UsageError(`unknown value '${text}': ${advice}`);
   });
 }

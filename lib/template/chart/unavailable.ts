@@ -2,8 +2,8 @@
 import type { TemplateFunctions } from '../values.ts';
 
 const secrets =
-  'charts make no keys and certificates: pass them as values, for instance with --set-file';
-const hashes = 'charts make no password hashes: pass them as values';
+  'charts cannot generate keys or certificates: pass them as values, e.g. with --set-file';
+const hashes = 'charts cannot generate password hashes: pass them as values';
 
 const reasons: Readonly<Record<string, string>> = {
   lookup: 'charts cannot read the cluster: pass what they need as values',

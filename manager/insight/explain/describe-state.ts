@@ -152,7 +152,7 @@ function drainDetails(snapshot: ClusterSnapshot, task: Task): readonly string[] 
         ` (--max-unavailable 0) allows no unavailable task; raise the budget, ${workaround}`,
     ];
   return [
-    `node ${name} is drained, and the task waits for the budget of its service (--max-unavailable): ${available} of` +
+    `node ${name} is drained, and the task is waiting for its service's disruption budget (--max-unavailable): ${available} of` +
       ` ${desired} tasks are running, and at most ${max} may be unavailable; wait until more are running, ${workaround}`,
   ];
 }

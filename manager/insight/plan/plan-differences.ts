@@ -44,7 +44,7 @@ function objectDifferences(old: ChangePlan, now: ChangePlan): readonly string[] 
       return [`${name} ${before.kind === StackChangeKind.CREATED ? 'exists now' : 'has changed'}`];
     return fieldDifferences(name, before.fields, object.fields);
   });
-  return [...differences, ...[...known.keys()].map((name) => `${name} is as planned already`)];
+  return [...differences, ...[...known.keys()].map((name) => `${name} already matches the plan`)];
 }
 
 /** What would happen to a task, in words. */

@@ -69,7 +69,7 @@ function alreadyExists(keys: Keys): ClusterError {
   const base = keys.live.start.slice(0, -'live/'.length);
   return new ClusterError(
     'ALREADY_EXISTS',
-    `etcd already has state of this cluster below ${base}: delete it ` +
+    `etcd already has state for this cluster under ${base}: delete it ` +
       `('etcdctl del --prefix ${base}'), or use another prefix`,
   );
 }

@@ -216,7 +216,7 @@ const refused: readonly (readonly [ServiceSpec, string])[] = [
   [
     place({ constraints: ['node.labels.zone'] }),
     'INVALID_SPEC: constraint "node.labels.zone": has neither == nor !=: use KEY==VALUE or' +
-      ' KEY!=VALUE, as in node.labels.zone==a',
+      ' KEY!=VALUE, e.g. node.labels.zone==a',
   ],
   [
     place({ preferences: ['binpack'] }),

@@ -170,7 +170,7 @@ test('a secret keeps its content when the client does not send it', async (t) =>
   const kept = aStack({ secrets: [StackSecret.create({ spec, isKept: true })], configs: [] });
   t.is(
     await refusal(deploy(world, kept)),
-    'NOT_FOUND: stack shop has no secret shop_password whose content could be kept: give it again',
+    'NOT_FOUND: stack shop has no secret shop_password whose content could be kept: provide it again',
   );
   await deploy(world, aStack());
   const secretOf = () => world.store.view((tx) => tx.byName('secret', 'shop_password'));

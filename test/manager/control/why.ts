@@ -340,7 +340,7 @@ test('why names the budget that keeps a task on a drained node, and what to do',
   );
   t.regex(
     await words(1),
-    /host1 is drained, and the task waits for the budget of its service \(--max-unavailable\): 1 of 2 tasks are running, and at most 1 may be unavailable/,
+    /host1 is drained, and the task is waiting for its service's disruption budget \(--max-unavailable\): 1 of 2 tasks are running, and at most 1 may be unavailable/,
   );
   t.regex(await words(2), /node host1 is drained: the task is about to be moved/);
   t.regex(await words(0, { drainIgnoresBudgets: true }), /the task is about to be moved/);

@@ -98,7 +98,7 @@ test('a manager that was replaced by an older version stops, and the others cont
   t.is(world.failures[0]?.code, 'NEWER_FORMAT');
   t.regex(
     world.failures[0]?.message ?? '',
-    /the state was written by a newer version of Tessera: it has cluster version \d+, and this version knows version 0/,
+    /the state was written by a newer version of Tessera: it has cluster version \d+, and this version supports version 0/,
   );
   await world.clock.resolve(login(await world.leader()), 10_000, 'a write');
   await world.clock.advance(10_000);

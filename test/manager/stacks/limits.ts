@@ -38,7 +38,7 @@ test('a stack that exceeds the log entry size limit is rejected with a remedy', 
   const world = await StackWorld.make();
   t.regex(
     await refusal(world.deploy(largeServices(100, 20_000))),
-    /^LIMIT_EXCEEDED: stack shop is too large to be deployed as one: split it, or create its largest configs with/,
+    /^LIMIT_EXCEEDED: stack shop is too large to deploy in one transaction: split it, or create its largest configs with/,
   );
   const secrets = ['a', 'b', 'c'].map((name) => stackSecret(name, 'x'.repeat(500_000)));
   t.regex(

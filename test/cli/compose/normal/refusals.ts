@@ -3,10 +3,10 @@ import { readFiles } from '#test/_support/compose';
 
 /** Attributes of service `web`, starting at line 4. */
 const services: readonly (readonly [written: string, message: string])[] = [
-  ['imgae: a', "4:12: services.web.imgae: unknown attribute: do you mean 'image'?"],
+  ['imgae: a', "4:12: services.web.imgae: unknown attribute: did you mean 'image'?"],
   [
     'deploy: {resources: {limit: {}}}',
-    "4:33: services.web.deploy.resources.limit: unknown attribute: do you mean 'limits'?",
+    "4:33: services.web.deploy.resources.limit: unknown attribute: did you mean 'limits'?",
   ],
   ['content: a', '4:14: services.web.content: unknown attribute'],
   ['hostname: 12', '4:15: services.web.hostname: expected a string: write "12" in quotes'],
@@ -48,7 +48,7 @@ const services: readonly (readonly [written: string, message: string])[] = [
   ],
   [
     'deploy: {mode: globl}',
-    "4:20: services.web.deploy.mode: unknown value 'globl': do you mean 'global'?",
+    "4:20: services.web.deploy.mode: unknown value 'globl': did you mean 'global'?",
   ],
   [
     'deploy: {restart_policy: {condition: maybe}}',
@@ -82,11 +82,11 @@ const services: readonly (readonly [written: string, message: string])[] = [
   ],
   [
     'networks: [frnt]',
-    "4:16: services.web.networks[0]: undefined network 'frnt': do you mean 'front'?",
+    "4:16: services.web.networks[0]: undefined network 'frnt': did you mean 'front'?",
   ],
   [
     'volumes: ["dat:/x"]',
-    "4:15: services.web.volumes[0]: undefined volume 'dat': do you mean 'data'?",
+    "4:15: services.web.volumes[0]: undefined volume 'dat': did you mean 'data'?",
   ],
   [
     'volumes: [{type: volume, source: ./a, target: /a}]',
@@ -116,7 +116,7 @@ const services: readonly (readonly [written: string, message: string])[] = [
   ],
   [
     'depends_on: [dbb]',
-    "4:18: services.web.depends_on[0]: undefined service 'dbb': do you mean 'db'?",
+    "4:18: services.web.depends_on[0]: undefined service 'dbb': did you mean 'db'?",
   ],
   [
     'ipc: service:none',
@@ -199,7 +199,7 @@ const services: readonly (readonly [written: string, message: string])[] = [
 
 /** Whole files. */
 const files: readonly (readonly [written: string, message: string])[] = [
-  ['service: {}', "1:10: service: unknown attribute: do you mean 'services'?"],
+  ['service: {}', "1:10: service: unknown attribute: did you mean 'services'?"],
   ['web: {image: a}', "1:6: web: unknown attribute: a service belongs under 'services'"],
   ['services: {a: {}}', "1:15: services.a: no image specified: add 'image' or 'build'"],
   ['services: {a: }', '1:15: services.a: expected a map, not nothing'],
@@ -282,14 +282,14 @@ secrets: {key: }
   const lines = (await message(text)).split('\n').map((line) => line.replace('compose.yaml:', ''));
   t.deepEqual(lines, [
     `2:12: services.db.restart: 'sometimes' is not valid: use "no", always, on-failure or unless-stopped`,
-    "6:12: services.web.imgae: unknown attribute: do you mean 'image'?",
+    "6:12: services.web.imgae: unknown attribute: did you mean 'image'?",
     "7:13: services.web.ports[0]: '80:x': 'x' is not a port: use a number up to 65535, or a range like 80-90",
     '12:19: services.db.environment[0]: expected KEY=VALUE',
     "12:26: services.db.environment[2]: remove the space after 'B'",
     "16:16: services.api.env_file[0]: /project/a.env: no such file; if it is optional, add 'required: false'",
     "16:23: services.api.env_file[1]: /project/b.env: no such file; if it is optional, add 'required: false'",
-    "17:27: services.api.depends_on[2]: undefined service 'cahce': do you mean 'cache'?",
-    "18:15: services.api.volumes[0]: undefined volume 'dat': do you mean 'data'?",
+    "17:27: services.api.depends_on[2]: undefined service 'cahce': did you mean 'cache'?",
+    "18:15: services.api.volumes[0]: undefined volume 'dat': did you mean 'data'?",
     '19:30: services.cache.tty: expected true or false, not a string',
     '21:16: secrets.key: no content specified: use file, environment or external',
   ]);
