@@ -1,4 +1,5 @@
 /** The gRPC server on the local unix socket. Only root can open it, so its callers have full access. */
+import { createHash } from 'node:crypto';
 import { chmod, mkdir, rename, rm } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
@@ -97,6 +98,14 @@ function isAnswering(path: string): Promise<boolean> {
 /** A child process that another daemon has just forked holds the lock until it calls exec. */
 const lockTries = 25;
 const lockEveryMs: Ms = 40;
+const socketNameBytesMax = 107;
+
+/** Short paths are not hashed, so that daemons of all versions use the same name. */
+function lockNameOf(directory: string): string {
+  const name = `\0tesserad:${directory}`;
+  if (Buffer.byteLength(name) <= socketNameBytesMax) return name;
+  return `\0tesserad:${createHash('sha256').update(directory).digest('hex')}`;
+}
 
 /**
  * Locks the data directory with an abstract unix socket, which the kernel releases however the process exits.
@@ -104,7 +113,7 @@ const lockEveryMs: Ms = 40;
  */
 export async function lockDirectory(directory: string, clock: Clock): Promise<() => void> {
   for (let tries = 1; ; tries++) {
-    const unlock = await tryLock(`\0tesserad:${directory}`.slice(0, 107));
+    const unlock = await tryLock(lockNameOf(directory));
     if (unlock !== undefined) return unlock;
     if (tries === lockTries)
       throw new ClusterError(

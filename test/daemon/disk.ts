@@ -102,6 +102,18 @@ test('a data directory can be used by one daemon at a time', async (t) => {
   t.pass();
 });
 
+test('long data directories with a common prefix have separate locks', async (t) => {
+  const { directory } = await files(t);
+  for (const name of ['a'.repeat(120), 'é'.repeat(40)]) {
+    const parent = `${directory}/${name}`;
+    t.teardown(await lockDirectory(`${parent}/one`, systemClock()));
+    t.teardown(await lockDirectory(`${parent}/two`, systemClock()));
+    await t.throwsAsync(lockDirectory(`${parent}/one`, systemClock()), {
+      code: 'FAILED_PRECONDITION',
+    });
+  }
+});
+
 test('a second daemon on the same socket is refused, and a stale socket is replaced', async (t) => {
   const one = await TestDaemon.start(t, 'one', new LeanManagers().make);
   await t.throwsAsync(one.start(), { code: 'FAILED_PRECONDITION' });
