@@ -17,8 +17,8 @@ interface Options extends Omit<SourceFlags, 'version'> {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<FOLDER...>', 'chart directories')
-      .option('-d, --destination <folder>', 'directory to write the archive to', '.')
+      .argument('<DIR...>', 'chart directories')
+      .option('-d, --destination <dir>', 'directory to write the archive to', '.')
       .option('--version <version>', 'override the version in Chart.yaml')
       .option('--app-version <version>', 'override the appVersion in Chart.yaml');
     addRegistryFlags(command);

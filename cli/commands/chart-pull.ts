@@ -18,9 +18,9 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<CHART>', 'chart reference: oci://REGISTRY/PATH/NAME')
-      .option('-d, --destination <folder>', 'directory to write the archive to', '.')
+      .option('-d, --destination <dir>', 'directory to write the archive to', '.')
       .option('--untar', 'unpack the archive')
-      .option('--untardir <folder>', 'directory to unpack into, relative to the destination', '.');
+      .option('--untardir <dir>', 'directory to unpack into, relative to the destination', '.');
     addSourceFlags(command);
     addExamples(command, [
       'tsctl chart pull oci://registry.example/charts/web --version ^1.2',

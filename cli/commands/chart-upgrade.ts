@@ -36,12 +36,15 @@ export const command: CommandModule = {
       .argument('<NAME>', 'name of the release')
       .argument('<CHART>', chartArgument)
       .option('-i, --install', 'install the release if it does not exist')
-      .option('--reuse-values', "reuse the release's values and merge in any overrides")
+      .option(
+        '--reuse-values',
+        "reuse the values set for the release, on top of the new chart's defaults",
+      )
       .option(
         '--reset-values',
         "reset values to the chart's defaults (default if values are given)",
       )
-      .option('--reset-then-reuse-values', "like --reuse-values, with the new chart's defaults");
+      .option('--reset-then-reuse-values', 'same as --reuse-values');
     addReleaseFlags(command);
     addExamples(command, [
       '# Show what would change, and on which nodes new tasks would run',

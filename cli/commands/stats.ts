@@ -32,7 +32,7 @@ export const command: CommandModule = {
       .argument('[SERVICE|TASK...]', 'names or IDs of services and tasks (default: all)')
       .description("Usage is summed over each task's containers. 100% CPU equals one core.")
       .option('--no-stream', 'disable streaming and only print the first result')
-      .option('--sort-by <column>', 'sort by name, or by highest usage: cpu or memory', 'name')
+      .option('--sort-by <column>', 'sort order: name, cpu or memory; highest usage first', 'name')
       .option('--no-trunc', 'do not truncate output');
     addFormatFlag(command, 'table, json');
     refuseFlags(command, { '-a, --all': 'only running tasks use resources: omit it' });

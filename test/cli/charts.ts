@@ -236,6 +236,9 @@ test("push and pull authenticate with docker's credentials", async (t) => {
   );
   t.regex((await ask('pull', `${home}/none`)).err, /none: not found/);
   const stranger = ['chart', 'pull', `${home}/web`, '--insecure-skip-tls-verify'];
-  t.regex((await tsctl(new FakeDaemon(), stranger)).err, /authentication failed: run 'docker login /);
+  t.regex(
+    (await tsctl(new FakeDaemon(), stranger)).err,
+    /authentication failed: run 'docker login /,
+  );
   t.regex((await run('pull', `${home}/Web`)).err, /use oci:\/\/HOST/);
 });

@@ -25,6 +25,7 @@ import {
   Volume,
   VolumeSpec,
 } from '#proto';
+import { pathOf, wholeProgram, withCommands } from '#test/_support/compatibility/command-promises';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 
 const named = (name: string): Service => Service.create({ spec: ServiceSpec.create({ name }) });
@@ -99,6 +100,10 @@ const lines: readonly (readonly [line: string, candidates: readonly string[]])[]
   ['tsctl service create --update-failure-action ', ['pause', 'continue', 'rollback']],
   ['tsctl service create --endpoint-mode ', ['vip', 'dnsrr']],
   ['tsctl service create --env-file ', [':files']],
+  ['tsctl chart package ', [':files']],
+  ['tsctl chart package --destination ', [':files']],
+  ['tsctl chart pull --untardir ', [':files']],
+  ['tsctl stats --sort-by ', ['name', 'cpu', 'memory']],
   ['tsctl service create web:2 --', [':files']],
   ['tsctl service ls -f n', ['name=']],
   ['tsctl service ls -o ', ['table', 'json', 'name']],
@@ -116,6 +121,26 @@ for (const [line, candidates] of lines)
   test(`'${line}' is completed`, async (t) => {
     t.deepEqual(await completed(line), candidates);
   });
+
+// Candidates are parsed from help texts, so rewording one can lose them.
+test('service flags with a fixed set of values complete exactly the accepted ones', async (t) => {
+  const create = withCommands(await wholeProgram()).find(
+    (command) => pathOf(command) === 'tsctl service create',
+  );
+  const accepted: Record<string, readonly string[]> = {};
+  const offered: Record<string, readonly string[]> = {};
+  for (const { long = '', required } of create?.options ?? []) {
+    // --security-opt takes NAME=VALUE.
+    if (!required || /file|from|security-opt/.test(long)) continue;
+    const { err } = await tsctl(daemon, ['service', 'create', '--dry-run', long, '?', 'web:2']);
+    const values = /'\?': use one of (.+)/.exec(err)?.[1];
+    if (values === undefined) continue;
+    accepted[long] = values.split(', ').toSorted();
+    offered[long] = (await completed(`tsctl service create ${long} `)).toSorted();
+  }
+  t.true(Object.keys(accepted).length >= 8, Object.keys(accepted).join(' '));
+  t.deepEqual(offered, accepted);
+});
 
 test('names with shell metacharacters are not offered', async (t) => {
   const nodes = ['good', 'a;reboot', 'b$(reboot)', 'c`reboot`', 'd|sh', '--force'].map((hostname) =>

@@ -64,7 +64,7 @@ export const jobSettings: readonly Setting[] = [
   {
     flag: '--concurrency',
     value: '<policy>',
-    help: 'what to do if the previous run is still in progress: allow, forbid (skip) or replace (default allow)',
+    help: 'what to do if the previous run is still in progress: allow, forbid or replace; forbid skips the new run (default allow)',
     set: (spec, value, flag) => {
       const concurrency = parseChoice<ConcurrencyPolicy>(flag, value, policies);
       return editSchedule(spec, (schedule) => ({ ...schedule, concurrency }));

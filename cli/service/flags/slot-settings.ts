@@ -9,12 +9,12 @@ export const slotSettings: readonly Setting[] = [
   {
     flag: '--start-order',
     value: '<order>',
-    help: 'start slots in parallel, or ordered so that each waits until all lower slots are ready (default parallel)',
+    help: 'start order of slots: parallel or ordered; with ordered, each waits until all lower slots are ready (default parallel)',
     set: (spec, value, flag) => ({ ...spec, startOrder: parseChoice(flag, value, startOrders) }),
   },
   {
     flag: '--at-most-one',
-    help: 'never run two tasks in the same slot at once; tasks on a lost node are replaced after a minute',
+    help: 'never run two tasks in the same slot at once; tasks on a lost node are replaced after about a minute',
     set: (spec, value) => ({
       ...spec,
       task: { ...(spec.task ?? TaskSpec.create()), isAtMostOne: value === 'true' },
