@@ -52,13 +52,13 @@ export class TaskLease {
 
   renew(sentAtMs: Ms): void {
     const { clock, log, onRegained } = this.#options;
-    const wasHeld = !this.isConfirmed || this.untilMs <= clock.monotonic();
+    const hadLapsed = !this.isConfirmed || this.untilMs <= clock.monotonic();
     this.isConfirmed = true;
     this.#sentAtMs = Math.max(this.#sentAtMs, sentAtMs);
     this.protect().catch((error: unknown) =>
       log.warn('updating the guard for --at-most-one tasks failed', { err: messageOf(error) }),
     );
-    if (wasHeld) onRegained();
+    if (hadLapsed) onRegained();
   }
 
   /** Resolves once all current at-most-one tasks will be killed when the lease expires, even if this process dies. */
