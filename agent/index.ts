@@ -18,6 +18,8 @@
  * |---|---|
  * | `session/` | connection to the managers, message ordering, status outbox, list of the host's images |
  * | `task/` | a task's control loop: next step, execution, container settings from spec and image |
+ * | `health/` | health and readiness checks |
+ * | `volumes/`, `object-store/` | cluster volumes: copies, moves and backups; S3-compatible stores |
  * | `requests/` | what managers ask for besides tasks: logs, image commands, network diagnostics |
  * | `streams/` | connections through managers to clients and other nodes: processes in tasks, file copies |
  * | `images/` | registries, archives, image store, pruning |

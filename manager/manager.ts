@@ -26,7 +26,7 @@ import { RaftReplicator } from './replication/raft/raft-replicator.ts';
 import type { MemberAddress } from './replication/raft/raft-wire.ts';
 import type { Replication } from './replication/replication.ts';
 import { leavingMembers, RoleManager } from './replication/role-manager.ts';
-import { VersionRaiser } from './replication/version-raiser.ts';
+import { ClusterVersionUpdater } from './replication/cluster-version-updater.ts';
 import { ClusterStore } from './store/cluster-store.ts';
 import { storeVersion } from './store/stored-versions.ts';
 import type { AnyObject, Store, Subscription, TableName } from './store/types.ts';
@@ -265,7 +265,7 @@ export class Manager {
           membership: this.#membership,
         }),
       clusterVersion: () =>
-        new VersionRaiser({
+        new ClusterVersionUpdater({
           ...this.#options,
           storeVersion: this.#storeVersion,
           log,

@@ -7,7 +7,7 @@ import { HttpClient } from '../images/http-io.ts';
 import type { HttpResponse } from '../images/http-io.ts';
 import type { ProxySettings } from '../images/proxy.ts';
 import { TrustStore } from '../images/trust-io.ts';
-import { WaitBudget } from './patience-io.ts';
+import { WaitBudget } from './wait-budget-io.ts';
 import { encodedPath, queryText, signedHeaders } from './signature-io.ts';
 
 const triesMax = 6;

@@ -19,7 +19,7 @@ import { isPaused, whilePaused } from './pause-io.ts';
 import { feedTo, outputOf } from './pipe-io.ts';
 import { closed, isRemovable, isReplacing, opened, received, receiving } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
-import { wholeArchive } from './whole-archive.ts';
+import { completeArchive } from './complete-archive.ts';
 
 /** Suffix of a volume folder whose data is being deleted. */
 const removedSuffix = '.removed';
@@ -140,7 +140,7 @@ class VolumeFolders implements ClusterVolumes {
       if (mode === VolumeSendMode.ARCHIVE) {
         await keepData(path);
         try {
-          const whole = wholeArchive(chunks);
+          const whole = completeArchive(chunks);
           await feedTo('restoring the volume', restoreScript, [path], whole, signal);
         } catch (error) {
           await removeCopies(path);

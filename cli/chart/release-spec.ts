@@ -79,14 +79,14 @@ export async function stackOf(name: string, rendered: RenderedChart): Promise<Re
   try {
     return convertedStack(name, rendered, read);
   } catch (error) {
-    throw error instanceof UsageError ? read.errorWithPlace(error) : error;
+    throw error instanceof UsageError ? read.errorWithLocation(error) : error;
   }
 }
 
 function convertedStack(
   name: string,
   rendered: RenderedChart,
-  { project, tests, warnings, withPlace }: Awaited<ReturnType<typeof projectOf>>,
+  { project, tests, warnings, withLocation }: Awaited<ReturnType<typeof projectOf>>,
 ): RenderedStack {
   const support = checkSupport(project);
   const contents = projectContents(rendered);
@@ -103,7 +103,7 @@ function convertedStack(
       services: services.filter((one) => !isTest(one)),
       tests: services.filter(isTest),
     },
-    warnings: [...warnings, ...[...support.warnings, ...converted.warnings].map(withPlace)],
+    warnings: [...warnings, ...[...support.warnings, ...converted.warnings].map(withLocation)],
   };
 }
 

@@ -2,7 +2,7 @@ import { ControlService } from '#proto';
 import type { CommandModule } from '../command.ts';
 import { addExamples, collect } from '../flags/shared-flags.ts';
 import { showImageProgress } from '../image/image-progress.ts';
-import { repeatedTransfer } from '../image/repeat-transfer.ts';
+import { retryTransfer } from '../image/retry-transfer.ts';
 import { readRegistryAuth } from '../image/registry-auth.ts';
 
 interface Options {
@@ -30,7 +30,7 @@ export const command: CommandModule = {
       const auth = options.withRegistryAuth === true ? readRegistryAuth(image, cli.env) : undefined;
       const connection = await cli.connect();
       const request = { image, nodeRefs: options.node ?? [], auth };
-      const answers = repeatedTransfer(cli, connection, {
+      const answers = retryTransfer(cli, connection, {
         what: `pulling ${image}`,
         run: () => connection.stream(ControlService.pullImage, request, cli.signal),
       });

@@ -12,7 +12,7 @@ import { followService } from '../service/progress/follow.ts';
 import { withOwnLogin } from '../image/registry-auth.ts';
 import type { Locations } from '../service/spec/file-fields.ts';
 import { locateError, withLocations } from '../service/spec/locate-error.ts';
-import { addContainers } from '../service/spec/more-containers.ts';
+import { addContainers } from '../service/spec/extra-containers.ts';
 import { serviceFromFile, withCommandLine } from '../service/spec/service-file.ts';
 import { addWaitFlags, timeoutOf } from '../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../service/progress/wait-flags.ts';

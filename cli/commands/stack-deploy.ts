@@ -6,7 +6,7 @@ import { parseDuration } from '../flags/parse/duration.ts';
 import { addExamples } from '../flags/shared-flags.ts';
 import { addPlanFlags, isPlanWanted, planDeployment, withPlanCodes } from '../plan/plan-change.ts';
 import type { PlanFlags } from '../plan/plan-change.ts';
-import { withCurrentImages } from '../plan/present-images.ts';
+import { withCurrentImages } from '../plan/current-images.ts';
 import { deployStack } from '../stack/deploy-stack.ts';
 import { addProjectFlags, readStack } from '../stack/read-stack.ts';
 import type { ProjectFlags } from '../stack/read-stack.ts';

@@ -1,6 +1,6 @@
 /** Reads Compose files into the normal form of their project. */
 import type { UsageError } from '../cli.ts';
-import { errorWithPlace, withPlace } from './attribute-place.ts';
+import { errorWithLocation, withLocation } from './attribute-location.ts';
 import { loadProject } from './load/load-project.ts';
 import type { LoadRequest, ProjectFiles } from './load/load-project.ts';
 import type { ComposeProject } from './model.ts';
@@ -23,9 +23,9 @@ export interface ReadProject {
   /** Formatted as `FILE:LINE:COLUMN: ATTRIBUTE: CAUSE`. */
   readonly warnings: readonly string[];
   /** Adds `FILE:LINE:COLUMN` to a message about the project that starts with an attribute. */
-  readonly withPlace: (message: string) => string;
+  readonly withLocation: (message: string) => string;
   /** The same for an error. */
-  readonly errorWithPlace: (error: UsageError) => UsageError;
+  readonly errorWithLocation: (error: UsageError) => UsageError;
 }
 
 export async function readProject(request: LoadRequest, files: ProjectFiles): Promise<ReadProject> {
@@ -46,7 +46,7 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
     env,
     localPaths,
     warnings: [...warnings],
-    withPlace: (message) => withPlace(root, message),
-    errorWithPlace: (error) => errorWithPlace(root, error),
+    withLocation: (message) => withLocation(root, message),
+    errorWithLocation: (error) => errorWithLocation(root, error),
   };
 }

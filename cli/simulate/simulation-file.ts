@@ -18,7 +18,7 @@ import { specFromFlags } from '../service/spec/create-spec.ts';
 import { withSchedulingFlags } from '../cluster/scheduling-flags.ts';
 import type { Locations } from '../service/spec/file-fields.ts';
 import { withLocations } from '../service/spec/locate-error.ts';
-import { addContainers } from '../service/spec/more-containers.ts';
+import { addContainers } from '../service/spec/extra-containers.ts';
 import { serviceFromYaml } from '../service/spec/service-file.ts';
 
 const countMax = 10_000;

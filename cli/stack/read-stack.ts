@@ -90,7 +90,7 @@ export async function convertFiles(cli: Cli, read: ReadProject): Promise<ReadSta
     ...read,
     project: withImageNames(read.project),
   });
-  for (const message of [...read.warnings, ...warnings.map(read.withPlace)])
+  for (const message of [...read.warnings, ...warnings.map(read.withLocation)])
     cli.terminal.err(`tsctl: warning: ${message}\n`);
   return { project: read.project, spec, idle };
 }
@@ -98,7 +98,7 @@ export async function convertFiles(cli: Cli, read: ReadProject): Promise<ReadSta
 /** Also reads the files that the project refers to. Errors carry their location in the Compose file. */
 async function convertedStack(
   cli: Cli,
-  { project, env, localPaths, errorWithPlace }: ReadProject,
+  { project, env, localPaths, errorWithLocation }: ReadProject,
 ): Promise<ConvertedStack & SupportReport> {
   try {
     const { warnings, idle } = checkSupport(project);
@@ -111,6 +111,6 @@ async function convertedStack(
     const converted = stackSpecOf(project, { files: new Map(found), env, isLocal });
     return { spec: converted.spec, warnings: [...warnings, ...converted.warnings], idle };
   } catch (error) {
-    throw error instanceof UsageError ? errorWithPlace(error) : error;
+    throw error instanceof UsageError ? errorWithLocation(error) : error;
   }
 }

@@ -2,7 +2,7 @@
 import { NodeState, TaskState } from '#proto';
 import type { JobRun, Node, Service, Task } from '#proto';
 import { divideGlobal, judgeGlobal } from './global.ts';
-import { roomBeside, shareRoom } from './job-room.ts';
+import { remainingConcurrency, shareConcurrency } from './job-concurrency.ts';
 import type { PlanContext } from './plan.ts';
 import { replicasOf } from '../tasks/service-config.ts';
 import { isFilled, membersOf } from '../tasks/slot.ts';
@@ -76,7 +76,7 @@ export function divideCompletions(
     }
   }
   const { completed, failures, repeated } = sorted;
-  const shared = shareRoom(context, sorted.open, roomBeside(context, room, slots));
+  const shared = shareConcurrency(context, sorted.open, remainingConcurrency(context, room, slots));
   const count = Math.min(completions - present, shared.left);
   const missing = count > 0 ? freePositions(slots, completions, count) : [];
   const isBusy = completed < completions;

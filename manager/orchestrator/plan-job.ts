@@ -7,7 +7,7 @@ import type { Ms } from '#lib';
 import { JobRunState, JobStatus, TaskState } from '#proto';
 import type { JobRun, Service, Task } from '#proto';
 import { withJobEnv } from './job-env.ts';
-import { limitOf, roomBeside } from './job-room.ts';
+import { limitOf, remainingConcurrency } from './job-concurrency.ts';
 import { divideCompletions, divideNodes, failuresOf, isFailed, slotsByRun } from './job-slots.ts';
 import type { RunSlots } from './job-slots.ts';
 import { isActive, withDueStart, withoutOldRuns } from './job-runs.ts';
@@ -64,7 +64,7 @@ export function planJob(
   const slotsOf = ({ number }: JobRun): readonly Slot[] => known.get(number) ?? [];
   const ended = before.runs.filter((run) => !isActive(run)).map(slotsOf);
   const room = [forgotten, ...ended].reduce(
-    (left, past) => roomBeside(context, left, past),
+    (left, past) => remainingConcurrency(context, left, past),
     limitOf(service),
   );
   const plans: RunPlan[] = [];

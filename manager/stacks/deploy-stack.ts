@@ -21,7 +21,7 @@ import { isSame } from '../tasks/task-comparer.ts';
 import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { leftByRollback } from './clean-stack.ts';
-import { deployedService } from './judge-stack.ts';
+import { deployedService } from './deployment-outcome.ts';
 import { serviceDigests } from './stack-images.ts';
 import {
   addRevision,

@@ -6,7 +6,7 @@ import type { WriteTransaction } from '../store/types.ts';
 import { hasFailures } from './clean-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { restoreRevision } from './deploy-stack.ts';
-import type { Verdict } from './judge-stack.ts';
+import type { Verdict } from './deployment-outcome.ts';
 import { findStackRevision } from './stack-revisions.ts';
 
 /** How long a new service that failed is kept, so that its tasks' logs can be read. */

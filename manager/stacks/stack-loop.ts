@@ -12,8 +12,8 @@ import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import type { Commit, ReadTransaction, StoreEvent, Subscription } from '../store/types.ts';
 import { isOversize } from '../store/write-queue.ts';
 import { cleanStack } from './clean-stack.ts';
-import { isUnderWay, judgeStack } from './judge-stack.ts';
-import type { Verdict } from './judge-stack.ts';
+import { isInProgress, deploymentOutcome } from './deployment-outcome.ts';
+import type { Verdict } from './deployment-outcome.ts';
 import { giveUp, rollBack, succeed } from './settle-stack.ts';
 import type { Failure } from './settle-stack.ts';
 import { findStackRevision } from './stack-revisions.ts';
@@ -85,8 +85,8 @@ export class StackLoop implements LeaderLoop {
 
   #count({ object, old }: Extract<StoreEvent, { readonly table: 'stack' }>): void {
     const { status, revision } = object;
-    if (revision !== old?.revision && isUnderWay(object)) this.#deployments.inc();
-    if (old === undefined || !isUnderWay(old) || isUnderWay(object)) return;
+    if (revision !== old?.revision && isInProgress(object)) this.#deployments.inc();
+    if (old === undefined || !isInProgress(old) || isInProgress(object)) return;
     const outcomes: Partial<Record<StackState, string>> = {
       [StackState.DEPLOYED]: 'deployed',
       [StackState.ROLLED_BACK]: 'rolled-back',
@@ -102,7 +102,7 @@ export class StackLoop implements LeaderLoop {
   async #pass(signal: AbortSignal): Promise<Ms> {
     const { store, clock } = this.#options;
     const image = store.readSnapshot();
-    const open = [...image.list('stack')].filter((one) => isUnderWay(one) || isCleaning(one));
+    const open = [...image.list('stack')].filter((one) => isInProgress(one) || isCleaning(one));
     this.#open = new Set(open.map(({ name }) => name));
     const pacer = new Pacer(clock, { itemsMax: 1, bytesMax: Infinity });
     let costMs = 0;
@@ -119,8 +119,8 @@ export class StackLoop implements LeaderLoop {
   }
 
   #judge(tx: ReadTransaction, stack: Stack): Verdict | undefined {
-    if (!isUnderWay(stack)) return undefined;
-    return judgeStack(
+    if (!isInProgress(stack)) return undefined;
+    return deploymentOutcome(
       tx,
       stack,
       findStackRevision(tx, stack, stack.revision),

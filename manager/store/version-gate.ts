@@ -1,7 +1,7 @@
 import { ClusterError } from '#lib';
 import { StoreAction } from '#proto';
 import type { MessageCodec, Node } from '#proto';
-import { newerPart, partName } from './newer-parts.ts';
+import { newerPart, partName } from './newer-fields.ts';
 import { awaitedVersions, neededVersions, storeVersion } from './stored-versions.ts';
 import { definitionOf } from './tables.ts';
 import type { AnyObject, ReadTransaction, TableName } from './types.ts';

@@ -10,7 +10,7 @@ import { Applier } from './applier.ts';
 import { checkedBootstrap } from './config.ts';
 import { coreOptionsOf, settingsOf } from './options.ts';
 import { DurableLog } from '../log/durable-log.ts';
-import { HandOvers } from './hand-overs.ts';
+import { LeadershipTransfers } from './leadership-transfers.ts';
 import { Proposals } from './proposals.ts';
 import { RaftAssertionError } from '../assert.ts';
 import { RaftCore } from '../core/raft-core.ts';
@@ -42,7 +42,7 @@ export class RaftNode {
   readonly #receiving: Receiving;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
-  readonly #handOvers: HandOvers;
+  readonly #handOvers: LeadershipTransfers;
   readonly #seen: Seen;
   readonly #turns: Turns;
   readonly #ticker: Ticker;
@@ -92,7 +92,7 @@ export class RaftNode {
       { applied, done, failed },
       { membership: core.membershipAt(commit), index: commit, batchMax: settings.applyBatchMax },
     );
-    this.#handOvers = new HandOvers(core, config.clock, this.#observer, settings, () =>
+    this.#handOvers = new LeadershipTransfers(core, config.clock, this.#observer, settings, () =>
       this.#changed(),
     );
     this.#ticker = new Ticker(core, config.clock, settings.tickMs, (nextMs) => this.#tick(nextMs));

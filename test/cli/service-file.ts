@@ -7,7 +7,7 @@ import { ClusterError } from '#lib';
 import { UsageError } from '#cli/cli';
 import { specFromFlags } from '#cli/service/spec/create-spec';
 import { withLocations } from '#cli/service/spec/locate-error';
-import { addContainers } from '#cli/service/spec/more-containers';
+import { addContainers } from '#cli/service/spec/extra-containers';
 import { serviceFromFile, withCommandLine } from '#cli/service/spec/service-file';
 import { describedCluster } from '#cli/simulate/simulation-file';
 import {

@@ -115,9 +115,9 @@ test.serial('a Redis cluster bootstraps itself and recovers from a lost host', a
   await poll('the host is back', isBack, { deadlineMs });
   // An upgrade replaces one server at a time. This one is rolled back when it reaches the second.
   await chart('upgrade', '-d', name, source, '--reuse-values', '--set', 'config=maxmemory 100mb');
-  const isUnderWay = async (): Promise<boolean> =>
+  const isInProgress = async (): Promise<boolean> =>
     idsIn(await ask('cluster', 'nodes')) !== idsIn(members);
-  await poll('the first server is replaced', isUnderWay, { deadlineMs });
+  await poll('the first server is replaced', isInProgress, { deadlineMs });
   await chart('rollback', name);
   await completion(members);
   t.is(await ask('-c', 'get', 'greeting'), 'hello\n');

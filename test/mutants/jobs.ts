@@ -33,11 +33,11 @@ export const jobMutants: readonly Mutant[] = [
     breaks: 'no more tasks of a job run at once than --max-concurrent',
     edits: [
       {
-        file: 'manager/orchestrator/job-room.ts',
+        file: 'manager/orchestrator/job-concurrency.ts',
         find: '(isWanted(task) && !isStopped(task)) || mayStillRun(context, task)',
         replace: 'isWanted(task) && !isStopped(task) && mayStillRun(context, task)',
       },
     ],
-    suite: ava('test/manager/orchestrator/job-room.ts'),
+    suite: ava('test/manager/orchestrator/job-concurrency.ts'),
   },
 ];

@@ -126,8 +126,8 @@ const isGone = (stack: Stack | undefined): boolean => stack === undefined || isG
 function isOpen(stack: Stack | undefined): boolean {
   const { DEPLOYING, ROLLING_BACK, REMOVING } = StackState;
   const state = stack?.status?.state;
-  const isUnderWay = state === DEPLOYING || state === ROLLING_BACK || state === REMOVING;
-  return isUnderWay || stack?.deployment?.isCleaning === true;
+  const isInProgress = state === DEPLOYING || state === ROLLING_BACK || state === REMOVING;
+  return isInProgress || stack?.deployment?.isCleaning === true;
 }
 
 function wantedOf(

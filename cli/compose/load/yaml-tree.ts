@@ -1,7 +1,7 @@
 /** Turns the text of a YAML file into trees, one per document. Anchors and merge keys (`<<`) are resolved. */
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml';
 import type { Node, Pair, Scalar } from 'yaml';
-import { slipIn } from '../../flags/parse/yaml-slips.ts';
+import { findYamlMistake } from '../../flags/parse/yaml-mistakes.ts';
 import { problemAt } from '../problem.ts';
 import type { ComposeNode, MapNode, Place } from '../node.ts';
 import { plainValue } from './scalars.ts';
@@ -64,7 +64,7 @@ export function parseDocuments(
     const { errors, contents } = document;
     const [error] = errors;
     if (error !== undefined) {
-      const { offset, message } = slipIn(text, document, error);
+      const { offset, message } = findYamlMistake(text, document, error);
       throw problemAt(placeOf(offset), '', `not valid YAML: ${message}`);
     }
     if (contents === null || (isScalar(contents) && contents.source === '')) return [];

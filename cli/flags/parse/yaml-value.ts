@@ -6,7 +6,7 @@ import { LineCounter, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 
 import type { Document, Node } from 'yaml';
 import { UsageError } from '../../cli.ts';
 import { nearest } from '../../suggest.ts';
-import { slipIn } from './yaml-slips.ts';
+import { findYamlMistake } from './yaml-mistakes.ts';
 
 /** Errors list the known fields only if there are at most this many. */
 const namesMax = 12;
@@ -40,7 +40,7 @@ export function parseYaml(name: string, text: string): YamlValue {
   for (const document of documents) {
     const wrong = document.errors[0] ?? document.warnings[0];
     if (wrong === undefined) continue;
-    const { offset, message } = slipIn(text, document, wrong);
+    const { offset, message } = findYamlMistake(text, document, wrong);
     throw new UsageError(`${locationOf(offset)}: not valid YAML: ${message}`);
   }
   const [document, second] = documents.filter(({ contents }) => !isNothing(contents));

@@ -12,7 +12,7 @@ import type { ImageProgress } from '#proto';
 import type { Cli } from '../../cli.ts';
 import { humanBytes } from '../../output/units.ts';
 import { showImageProgress } from '../image-progress.ts';
-import { repeatedTransfer } from '../repeat-transfer.ts';
+import { retryTransfer } from '../retry-transfer.ts';
 import { partialArchive, readParts } from './archive-parts.ts';
 import type { OpenArchive } from './archive-parts.ts';
 import { saveLocalImage } from './local-image-io.ts';
@@ -101,7 +101,7 @@ async function pushArchive(
     const archive = partialArchive(open, parts, wanted, random, cli.signal);
     yield* connection.exchange(ControlService.loadImage, requests(archive), cli.signal);
   }
-  const answers = repeatedTransfer(cli, connection, { what: `sending ${names}`, run });
+  const answers = retryTransfer(cli, connection, { what: `sending ${names}`, run });
   const pushed = new Map<string, PushedImage>();
   await showImageProgress(cli, noted(answers, pushed), isQuiet);
   return [...pushed.values()];

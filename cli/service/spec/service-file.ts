@@ -6,18 +6,18 @@ import { optionKey } from '../flags/settings.ts';
 import type { Flags } from '../flags/settings.ts';
 import { composeNames, describedImage, serviceFields } from './file-fields.ts';
 import type { DescribedImage } from './file-fields.ts';
-import { containersFromYaml, moreContainers } from './more-containers.ts';
-import type { DescribedContainer } from './more-containers.ts';
+import { containersFromYaml, extraContainers } from './extra-containers.ts';
+import type { DescribedContainer } from './extra-containers.ts';
 
 export interface DescribedService extends DescribedImage {
   readonly containers: readonly DescribedContainer[];
 }
 
-const known = [...serviceFields, ...Object.keys(moreContainers)];
+const known = [...serviceFields, ...Object.keys(extraContainers)];
 
 export function serviceFromYaml(described: YamlValue): DescribedService {
   const fields = described.fields(known, composeNames);
-  const own = [...fields].filter(([name]) => !Object.hasOwn(moreContainers, name));
+  const own = [...fields].filter(([name]) => !Object.hasOwn(extraContainers, name));
   return { ...describedImage(new Map(own)), containers: containersFromYaml(fields) };
 }
 

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StoreEntry } from '#proto';
 import type { MessageCodec } from '#proto';
-import { partName } from '#manager/store/newer-parts';
+import { partName } from '#manager/store/newer-fields';
 import {
   awaitedVersions,
   copiedParts,

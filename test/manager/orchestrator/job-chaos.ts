@@ -4,7 +4,7 @@ import { seededRandom } from '#lib';
 import type { Random } from '#lib';
 import { Availability, NodeSpec, NodeState, TaskState } from '#proto';
 import type { Service, Task } from '#proto';
-import { JobRoomChecker } from '#test/_support/job-room-checker';
+import { JobConcurrencyChecker } from '#test/_support/job-concurrency-checker';
 import { JobWorld } from '#test/_support/job-world';
 import type { JobShape } from '#test/_support/job-world';
 import { checkJobs, wrongJob } from '#test/sim/cluster-jobs';
@@ -66,7 +66,7 @@ async function storm(seed: number): Promise<number> {
   const random = seededRandom(seed).fork('storm');
   const services = new Map<string, Service>();
   const tasks = new Map<string, Task>();
-  const room = new JobRoomChecker();
+  const room = new JobConcurrencyChecker();
   let broken: unknown;
   world.store.watch(({ events }) => {
     for (const { table, kind, object } of events) {

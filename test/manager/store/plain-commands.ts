@@ -9,7 +9,7 @@ import {
   UpdateClusterResponse,
 } from '#proto';
 import type { MessageCodec } from '#proto';
-import { newerPart } from '#manager/store/newer-parts';
+import { newerPart } from '#manager/store/newer-fields';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 
 test('commands without new options work while some managers are old', async (t) => {

@@ -16,7 +16,7 @@ const slips: readonly { readonly pattern: RegExp; readonly message: string }[] =
 ];
 
 /** Explains why `text` is not valid YAML. `error` is the first error in `document`. */
-export function slipIn(text: string, document: Document, error: YAMLError): Slip {
+export function findYamlMistake(text: string, document: Document, error: YAMLError): Slip {
   const slip = slips.find(({ pattern }) => pattern.test(text));
   if (slip !== undefined) return { offset: text.search(slip.pattern), message: slip.message };
   const { code, message } = error;

@@ -10,7 +10,7 @@ interface State {
   readonly tasks: ReadonlyMap<string, Task>;
 }
 
-export class JobRoomChecker {
+export class JobConcurrencyChecker {
   /** Tasks whose node has been DOWN at some point. */
   readonly #lost = new Set<string>();
 

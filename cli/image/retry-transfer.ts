@@ -16,7 +16,7 @@ export interface Transfer {
   readonly run: () => AsyncIterable<ImageProgress>;
 }
 
-export async function* repeatedTransfer(
+export async function* retryTransfer(
   cli: Cli,
   connection: Connection,
   { what, onlyOnce, run }: Transfer,

@@ -8,7 +8,7 @@ import { WedgeWatch } from './wedge-watch.ts';
  * Transfers leadership, on request or because this leader has stalled. If a stalled leader has no successor, it stays leader, unless
  * nothing can be committed and the others could elect one of them: then its heartbeats would only prevent that.
  */
-export class HandOvers {
+export class LeadershipTransfers {
   readonly #core: RaftCore;
   readonly #clock: Clock;
   readonly #observer: Observer;

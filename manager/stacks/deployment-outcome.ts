@@ -20,7 +20,7 @@ export type Verdict =
       readonly taskId: string;
     };
 
-export const isUnderWay = ({ status }: Stack): boolean =>
+export const isInProgress = ({ status }: Stack): boolean =>
   status?.state === StackState.DEPLOYING || status?.state === StackState.ROLLING_BACK;
 
 function isRolledBack(service: Service): boolean {
@@ -45,7 +45,7 @@ export function deployedService(
   return service.specVersion === specVersion || isRolledBack(service) ? service : undefined;
 }
 
-export function judgeStack(
+export function deploymentOutcome(
   tx: ReadTransaction,
   stack: Stack,
   revision: StackRevision,

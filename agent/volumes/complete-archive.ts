@@ -7,7 +7,9 @@ const endBytes = 1_024;
  * Passes the archive through; RUNTIME_ERROR if its end is missing. tar does not notice when an archive is cut off between
  * two files.
  */
-export async function* wholeArchive(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* completeArchive(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   let end: Uint8Array = new Uint8Array(0);
   for await (const chunk of chunks) {
     end = Buffer.concat([end, chunk.subarray(-endBytes)]).subarray(-endBytes);

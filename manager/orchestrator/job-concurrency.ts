@@ -12,29 +12,37 @@ export function limitOf({ spec }: Service): number {
 }
 
 /** The task is running, will run, or has not stopped yet; false if it was abandoned with its node. */
-const isUnderWay = (context: PlanContext, task: Task): boolean =>
+const isInProgress = (context: PlanContext, task: Task): boolean =>
   (isWanted(task) && !isStopped(task)) || mayStillRun(context, task);
 
 function countIn(context: PlanContext, { tasks }: Slot): number {
   let count = 0;
-  for (const task of tasks) if (isUnderWay(context, task)) count++;
+  for (const task of tasks) if (isInProgress(context, task)) count++;
   return count;
 }
 
 /** What is left of `room` after counting these slots' tasks; negative after the limit was lowered. */
-export function roomBeside(context: PlanContext, room: number, slots: readonly Slot[]): number {
+export function remainingConcurrency(
+  context: PlanContext,
+  room: number,
+  slots: readonly Slot[],
+): number {
   if (room === Infinity) return room;
   return slots.reduce((left, slot) => left - countIn(context, slot), room);
 }
 
-export interface SharedRoom {
+export interface ConcurrencyShares {
   readonly open: readonly { readonly slot: Slot; readonly mayCreate: boolean }[];
   /** For new slots. */
   readonly left: number;
 }
 
 /** Slots that lost their task come before new ones. A stopping task counts against the limit until it stops. */
-export function shareRoom(context: PlanContext, slots: readonly Slot[], room: number): SharedRoom {
+export function shareConcurrency(
+  context: PlanContext,
+  slots: readonly Slot[],
+  room: number,
+): ConcurrencyShares {
   if (room === Infinity)
     return { open: slots.map((slot) => ({ slot, mayCreate: true })), left: room };
   let left = room;

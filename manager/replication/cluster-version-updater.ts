@@ -10,7 +10,7 @@ import type { Replication } from './replication.ts';
 /** Interval between passes while some manager is too old or does not answer. */
 const intervalMs: Ms = 2_000;
 
-export interface VersionRaiserOptions {
+export interface ClusterVersionUpdaterOptions {
   /** The highest cluster version that this manager supports. */
   readonly storeVersion: number;
   readonly store: Store;
@@ -25,12 +25,12 @@ export interface VersionRaiserOptions {
  * Raises the cluster version once all managers report that they support a higher one; runs on the leader. Queries the
  * running daemons, since node descriptions in the store may come from binaries that have since been replaced.
  */
-export class VersionRaiser {
-  readonly #options: VersionRaiserOptions;
+export class ClusterVersionUpdater {
+  readonly #options: ClusterVersionUpdaterOptions;
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
-  constructor(options: VersionRaiserOptions) {
+  constructor(options: ClusterVersionUpdaterOptions) {
     this.#options = options;
   }
 

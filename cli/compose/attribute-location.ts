@@ -39,13 +39,13 @@ function placeIn(root: MapNode, message: string): Place | undefined {
   return isKnown ? placeOf(root, attribute) : undefined;
 }
 
-export function withPlace(root: MapNode, message: string): string {
+export function withLocation(root: MapNode, message: string): string {
   const at = placeIn(root, message);
   return at === undefined ? message : `${placeText(at)}: ${message}`;
 }
 
 /** Adds source locations to an error about the normal form, which may combine several errors. */
-export const errorWithPlace = (root: MapNode, error: UsageError): UsageError =>
+export const errorWithLocation = (root: MapNode, error: UsageError): UsageError =>
   together(
     problemsIn(error).map((one) => {
       const at = placeIn(root, one.message);

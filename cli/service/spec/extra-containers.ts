@@ -16,12 +16,12 @@ export interface DescribedContainer extends DescribedImage {
 }
 
 /** In the order in which they start: sidecars first, so that init containers can use them. */
-export const moreContainers = { sidecars: true, 'init-containers': false } as const;
+export const extraContainers = { sidecars: true, 'init-containers': false } as const;
 
 export function containersFromYaml(
   fields: ReadonlyMap<string, YamlValue>,
 ): readonly DescribedContainer[] {
-  return Object.entries(moreContainers).flatMap(([name, isSidecar]) =>
+  return Object.entries(extraContainers).flatMap(([name, isSidecar]) =>
     (fields.get(name)?.items() ?? []).map((item) => {
       const described = describedImage(item.fields(containerFields, composeNames));
       if (described.image === undefined) throw item.fail('add the field image');
