@@ -30,19 +30,19 @@ export function revisedOf({ spec, imageDigests }: Revision): Revised {
   return { spec: ServiceSpec.decode(spec), imageDigests };
 }
 
-/** Writes `next`; if its spec is a new revision, also stores `present`'s spec in the history. */
+/** Writes `next`; if its spec is a new revision, also stores `current`'s spec in the history. */
 export function reviseService(
   tx: WriteTransaction,
-  present: Service,
+  current: Service,
   next: Service,
   nowMs: Ms,
 ): void {
-  if (!isKnownToAll(tx, 'StoreAction.revision') || isSameRevision(present, next)) {
+  if (!isKnownToAll(tx, 'StoreAction.revision') || isSameRevision(current, next)) {
     tx.update('service', next);
     return;
   }
-  const info = revisionOf(present);
-  const earlier = revisionsOf(tx, present.id);
+  const info = revisionOf(current);
+  const earlier = revisionsOf(tx, current.id);
   const same = earlier.findLast((one) => isSameRevision(revisedOf(one), next));
   const revision = RevisionInfo.create({
     number: info.number + 1,
@@ -51,11 +51,11 @@ export function reviseService(
   });
   tx.update('service', { ...next, revision });
   const kept = Revision.create({
-    id: idOf(present.id, info.number),
-    serviceId: present.id,
+    id: idOf(current.id, info.number),
+    serviceId: current.id,
     info,
-    spec: ServiceSpec.encode(present.spec ?? ServiceSpec.create()),
-    imageDigests: present.imageDigests,
+    spec: ServiceSpec.encode(current.spec ?? ServiceSpec.create()),
+    imageDigests: current.imageDigests,
   });
   tx.create('revision', kept);
   for (const { id } of surplus([...earlier, kept])) tx.remove('revision', id);

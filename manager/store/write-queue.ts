@@ -218,9 +218,11 @@ export class WriteQueue {
     const { clock } = this.#options;
     const endsAt = clock.monotonic() + collectMaxMs;
     const held = this.#takeHeld(pending);
-    const gate = this.#options.isGated ? VersionGate.of(this.#options.applied()) : undefined;
+    let gate = this.#options.isGated ? VersionGate.of(this.#options.applied()) : undefined;
     for (let count = 0; count < transactionsPerEntryMax; count++) {
       if (count > 0 && (actions.length >= entryActionsMax || clock.monotonic() >= endsAt)) break;
+      // An earlier transaction in this entry may have raised the cluster version, which later ones read.
+      gate &&= VersionGate.of(pending);
       const job = count === 0 && held !== undefined ? undefined : this.#next();
       const one =
         job === undefined ? (count === 0 ? held : undefined) : this.#try(pending, job, gate);

@@ -15,6 +15,8 @@ export interface TestStoreOptions {
   /** Duration of each commit on `clock`; default 0. */
   readonly commitDelayMs?: Ms;
   readonly check?: ChangeCheck;
+  /** Turns on the version gate, as on a manager that supports this cluster version. */
+  readonly storeVersion?: number;
   /** Deep-freezes stored objects, so that mutations throw; default true. */
   readonly isFrozen?: boolean;
   readonly log?: Logger;
@@ -52,6 +54,7 @@ export function makeTestStore(options: TestStoreOptions = {}): TestStore {
     ...(options.isFrozen === false ? {} : { seal: options.seal ?? deepFreeze }),
     ...(options.keep === undefined ? {} : { keep: options.keep }),
     ...(options.check === undefined ? {} : { check: options.check }),
+    ...(options.storeVersion === undefined ? {} : { storeVersion: options.storeVersion }),
     onWatcherError: (error) => {
       throw error;
     },

@@ -9,6 +9,18 @@ const largeCommits = ava('test/manager/store/large-commits.ts');
 
 export const storeMutants: readonly Mutant[] = [
   {
+    name: 'stale-version-gate',
+    breaks: 'a write that shares an entry with a cluster version change is accepted',
+    edits: [
+      {
+        file: 'manager/store/write-queue.ts',
+        find: '      gate &&= VersionGate.of(pending);\n',
+        replace: '',
+      },
+    ],
+    suite: ava('test/manager/store/version-gate.ts'),
+  },
+  {
     name: 'version-not-compared',
     breaks: 'an update based on an older version is refused',
     edits: [

@@ -82,7 +82,9 @@ function read(layout: unknown, written: unknown): Time {
   const isShort = pattern.length <= layoutMax && value.length <= layoutMax;
   const found = isShort ? readTime(pattern, value) : undefined;
   if (found === undefined || !exists(found))
-    throw new SyntaxError(`cannot parse ${JSON.stringify(value.slice(0, layoutMax))} as ${pattern}`);
+    throw new SyntaxError(
+      `cannot parse ${JSON.stringify(value.slice(0, layoutMax))} as ${pattern}`,
+    );
   const { year, month, day, hour, minute, second, offset } = found;
   if (offset === undefined) {
     const local = new Date(2000, 0, 1, hour, minute, second);

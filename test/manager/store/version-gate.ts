@@ -1,5 +1,6 @@
 import test from 'ava';
 import type protobuf from 'protobufjs';
+import { reviseService, revisionsOf } from '#manager/revisions/revise-service';
 import { decodeEntry } from '#manager/store/action';
 import { storeVersion } from '#manager/store/stored-versions';
 import { clusterVersionOf, isKnownToAll, VersionGate } from '#manager/store/version-gate';
@@ -20,6 +21,8 @@ import {
 } from '#proto';
 import type { StoreActionKind } from '#proto';
 import { Writer } from '#proto/codec';
+import { makeTestStore } from '#test/_support/test-store';
+import { VirtualClock } from '#test/_support/virtual-clock';
 
 /** A cluster of this version, with an old manager and an old worker. */
 function stateOf(storeVersion: number): State {
@@ -68,6 +71,28 @@ test('tasks of a service that already has a new field are written', (t) => {
   const gate = VersionGate.of(stateOf(0));
   const spec = serviceOf({ hasInit: true }).spec?.task;
   t.notThrows(() => gate?.admit('task', undefined, Task.create({ id: 't', spec })));
+});
+
+test('transactions that share an entry with a version change each use the version they read', async (t) => {
+  const { store } = makeTestStore({ storeVersion, clock: new VirtualClock() });
+  await store.update((tx) => {
+    tx.create('cluster', Cluster.create({ id: 'c' }));
+    tx.create('service', serviceOf({ image: 'a' }));
+  });
+  const change = (container: Partial<ContainerSpec>) =>
+    store.update((tx) => {
+      const current = tx.get('service', 's') as Service;
+      reviseService(tx, current, { ...current, spec: serviceOf(container).spec }, 0);
+    });
+  const tooEarly = t.throwsAsync(change({ hasInit: true }), { code: 'FAILED_PRECONDITION' });
+  const before = change({ image: 'b' });
+  const raise = store.update((tx) => {
+    for (const cluster of tx.list('cluster')) tx.update('cluster', { ...cluster, storeVersion });
+  });
+  const all = Promise.all([before, raise, change({ image: 'c' })]);
+  await Promise.all([tooEarly, t.notThrowsAsync(all)]);
+  t.is(new Set((await all).map(({ version }) => version)).size, 1, 'they share one entry');
+  t.is(store.view((tx) => revisionsOf(tx, 's')).length, 1);
 });
 
 test('an entry of a newer version is rejected as a newer format', (t) => {
