@@ -110,7 +110,7 @@ const mistakes: readonly (readonly [string, RegExp])[] = [
   ['{{set (dict) "a"}}', /error calling set: wrong number of args: want 3 got 2$/],
   ['{{define "n"}}{{end}}{{include "n"}}', /calling include: wrong number of args: want 2 got 1$/],
   ['{{now.Weekday}}', /can't evaluate field Weekday: use \.Format, /],
-  ['{{toDate "2006-01-02" "2017-02-31"}}', /cannot read "2017-02-31"/],
+  ['{{toDate "2006-01-02" "2017-02-31"}}', /cannot parse "2017-02-31"/],
   ['{{urlJoin (dict "host" 1)}}', /expected string; got int$/],
   ['{{urlParse "http://a:b/"}}', /unable to parse url "http:\/\/a:b\/"$/],
   ['{{$l := list 1}}{{range 60}}{{$l = list $l $l}}{{end}}{{printf "%s" $l}}', /more than/],
