@@ -14,6 +14,7 @@ runc runc
 ip iproute2
 nft nftables
 conntrack conntrack
+rsync rsync
 ping iputils-ping"
 to_test="
 crun crun
