@@ -1,0 +1,25 @@
+/** What an interrupted restore or backup leaves in a volume's folder. */
+import { access, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+/** Leftovers in a volume's folder: restored files, the files they replace, and the staging copy for an archive. */
+export const leftovers: readonly string[] = ['_new', '_old', 'archive'];
+
+/** A restore interrupted between its two renames leaves no `_data`: moves the old data back. */
+export async function keepData(path: string): Promise<void> {
+  const data = join(path, '_data');
+  const isMissing = await access(data).then(
+    () => false,
+    () => true,
+  );
+  if (isMissing) await rename(join(path, '_old'), data).catch(ignoreMissing);
+}
+
+export async function removeCopies(path: string): Promise<void> {
+  await keepData(path);
+  for (const name of leftovers) await rm(join(path, name), { recursive: true, force: true });
+}
+
+export function ignoreMissing(error: unknown): void {
+  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+}
