@@ -16,8 +16,8 @@ fi
 main=$(
   cd "${self%/bin/*}" || exit 1
   case $self in
-  */tsctl) source=cli/main.ts folders='cli lib proto' ;;
-  *) source=daemon/main.ts folders='daemon agent manager scheduler raft proto lib' ;;
+  */tsctl) source=cli/main.ts folders='cli validation scheduler lib proto' ;;
+  *) source=daemon/main.ts folders='daemon agent manager validation scheduler raft proto lib' ;;
   esac
   bundle=build/${self##*/}/main.js
   if [ -f "$bundle" ] &&

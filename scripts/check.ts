@@ -4,7 +4,17 @@
  */
 import { node, requireNode, run, secondsSince, tool } from './steps.ts';
 
-const folders = ['lib', 'proto', 'raft', 'scheduler', 'manager', 'agent', 'cli', 'daemon'];
+const folders = [
+  'lib',
+  'proto',
+  'raft',
+  'scheduler',
+  'validation',
+  'manager',
+  'agent',
+  'cli',
+  'daemon',
+];
 
 const checks: Readonly<Record<string, readonly string[]>> = {
   types: [tool('tsc'), '--noEmit'],

@@ -31,9 +31,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   proto: ['lib'],
   raft: [],
   scheduler: ['lib', 'proto'],
-  manager: ['lib', 'proto', 'raft', 'scheduler'],
+  validation: ['lib', 'proto', 'scheduler'],
+  manager: ['lib', 'proto', 'raft', 'scheduler', 'validation'],
   agent: ['lib', 'proto'],
-  cli: ['lib', 'proto'],
+  cli: ['lib', 'proto', 'validation'],
   daemon: ['lib', 'proto', 'raft', 'scheduler', 'manager', 'agent'],
 };
 
@@ -144,7 +145,7 @@ test('a worker loads no code of managers, and no module that takes much memory',
       else loaded.add(path);
     }
   t.true(loaded.has('agent/session/session.ts'));
-  const unneeded = /^(?:scheduler|manager\/(?!ca\/|keys\/|store\/stored-versions))/;
+  const unneeded = /^(?:scheduler|validation|manager\/(?!ca\/|keys\/|store\/stored-versions))/;
   t.deepEqual(
     [...loaded].filter((file) => unneeded.test(file)),
     [],
@@ -155,7 +156,7 @@ test('a worker loads no code of managers, and no module that takes much memory',
 });
 
 test('only *-io.ts files use node: modules and gRPC', (t) => {
-  const core = new Set(['lib', 'proto', 'raft', 'scheduler', 'manager', 'agent']);
+  const core = new Set(['lib', 'proto', 'raft', 'scheduler', 'validation', 'manager', 'agent']);
   const wrong = inModules.filter(
     ({ file, target }) =>
       core.has(moduleOf(file)) && !isAdapter(file) && /^(?:node:|@grpc\/)/.test(target),
@@ -187,7 +188,7 @@ test('every documentation page has one title and no broken links', (t) => {
 
 test('source files named in the documentation exist', (t) => {
   const path =
-    /`((?:lib|proto|raft|scheduler|manager|agent|cli|daemon|scripts|test)\/[\w./-]+\.(?:ts|proto|sh))`/g;
+    /`((?:lib|proto|raft|scheduler|validation|manager|agent|cli|daemon|scripts|test)\/[\w./-]+\.(?:ts|proto|sh))`/g;
   for (const file of files.filter((one) => one.startsWith('docs/')))
     for (const [, named = ''] of read(file).matchAll(path))
       t.true(existsSync(join(project, named)), `${file} names ${named}, which does not exist`);

@@ -1,14 +1,7 @@
 /** What services and tasks need from the allocator. */
 import { EndpointMode, PublishMode } from '#proto';
 import type { NetworkAttachmentConfig, Service, Task, TaskSpec } from '#proto';
-
-/** Networks local to each node: no addresses are assigned on them. */
-const nodeNetworks: ReadonlySet<string> = new Set(['host', 'none', 'bridge']);
-
-/** Whether it is the node's own "host", "none" or "bridge" network. */
-export function isNodeNetwork(name: string): boolean {
-  return nodeNetworks.has(name);
-}
+import { isNodeNetwork } from '#validation';
 
 /** The cluster networks that the tasks attach to. */
 export function attachmentsOf(spec: TaskSpec | undefined): readonly NetworkAttachmentConfig[] {

@@ -11,18 +11,24 @@ import {
 } from '#proto';
 import type { Cluster, RotateJoinTokenRequest, SchedulingSpec, UpdateClusterRequest } from '#proto';
 import { weightMax, weightNames } from '#scheduler';
+import {
+  invalid,
+  limits,
+  quoted,
+  requireDuration,
+  requireEnum,
+  requireRange,
+  validateLabels,
+  validateName,
+} from '#validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { lockFor } from '../keys/cluster-lock.ts';
 import { newUnlockKey } from '../keys/unlock-key.ts';
 import { committed } from './committed.ts';
-import { invalid, quoted, requireDuration, requireEnum, requireRange } from './invalid.ts';
-import { limits } from './limits.ts';
 import { managerAddresses } from './manager-status.ts';
 import { checkedNetworkDefaults, requireSameDefaults } from './network-defaults.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { redactCluster } from './redact.ts';
-import { validateLabels } from './validate-labels.ts';
-import { validateName } from './validate-service.ts';
 
 type ClusterHandlers = Pick<
   ControlHandlers,

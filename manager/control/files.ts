@@ -15,6 +15,7 @@ import {
   Secret,
 } from '#proto';
 import type { ContainerSpec, FileReference, SecretSpec, Service, ServiceSpec } from '#proto';
+import { checkedFile } from '#validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { committed } from './committed.ts';
 import { requireUnusedFile, servicesWith } from './file-users.ts';
@@ -25,7 +26,7 @@ import type { Page } from './pages.ts';
 import { redactFile } from './redact.ts';
 import { findFile } from './refs.ts';
 import type { FileKind } from './refs.ts';
-import { checkedFile, createFile, replaceFile } from './write-file.ts';
+import { createFile, replaceFile } from './write-file.ts';
 import type { File } from './write-file.ts';
 
 type FileHandlers = Pick<

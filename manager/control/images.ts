@@ -11,6 +11,7 @@ import {
 } from '#proto';
 import { WorkListImages, WorkLoadImage, WorkPullImage, WorkRemoveImage } from '#proto';
 import type { ListImagesRequest, Node, PullImageRequest, RemoveImageRequest } from '#proto';
+import { validateImage } from '#validation';
 import { ReportedImages, pruneNodes } from '../images/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { untilConnected } from '../agent-requests/index.ts';
@@ -22,7 +23,6 @@ import type { Part } from './node-uploads.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pushImage } from './push-image.ts';
 import { findNode } from './refs.ts';
-import { validateImage } from './validate-container.ts';
 
 type ImageHandlers = Pick<
   ControlHandlers,

@@ -1,8 +1,8 @@
 /** Conflicts of a new network with the names and subnets of other networks and with the routes of nodes. */
 import { ClusterError, doCidrsOverlap, formatCidr, parseCidr } from '#lib';
 import type { Network, NetworkSpec } from '#proto';
+import { limits } from '#validation';
 import type { ReadTransaction } from '../store/types.ts';
-import { limits } from './limits.ts';
 
 function conflict(message: string, details: Readonly<Record<string, string>>): ClusterError {
   return new ClusterError('FAILED_PRECONDITION', message, { details });

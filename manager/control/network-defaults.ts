@@ -1,9 +1,7 @@
 /** The address pools of a cluster's networks and the VXLAN port: set once, when the cluster is created. */
 import { ClusterError, doCidrsOverlap, formatCidr, parseCidr } from '#lib';
 import { NetworkDefaults, wireGuardPorts } from '#proto';
-import { invalid, requireCount, requireRange } from './invalid.ts';
-import { limits } from './limits.ts';
-import { requireSubnet } from './validate-network.ts';
+import { invalid, limits, requireCount, requireRange, requireSubnet } from '#validation';
 
 const at = 'spec.networks';
 const subnetLengthMax = 29;

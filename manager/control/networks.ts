@@ -13,6 +13,7 @@ import type {
   NetworkSpec,
   RemoveNetworkRequest,
 } from '#proto';
+import { checkedNetworkSpec } from '#validation';
 import type { WriteTransaction } from '../store/types.ts';
 import { committed } from './committed.ts';
 import { requireNoConflict } from './network-conflicts.ts';
@@ -20,7 +21,6 @@ import { endpointsOf, requireUnused, serviceIdsOn } from './network-users.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import { findNetwork } from './refs.ts';
-import { checkedNetworkSpec } from './validate-network.ts';
 
 type NetworkHandlers = Pick<
   ControlHandlers,

@@ -22,20 +22,26 @@ import type {
   UpdateNodeRequest,
 } from '#proto';
 import { reservedTaintPrefix, taintId } from '#scheduler';
+import {
+  invalid,
+  isTaintKey,
+  isTaintValue,
+  limits,
+  quoted,
+  requireCount,
+  requireEnum,
+  validateLabels,
+} from '#validation';
 import { mayFollow } from '../tasks/task-transitions.ts';
 import type { WriteTransaction } from '../store/types.ts';
 import { requireManagerVersion } from '../store/version-gate.ts';
 import { clusterOf } from './cluster.ts';
 import { committed } from './committed.ts';
-import { invalid, quoted, requireCount, requireEnum } from './invalid.ts';
-import { limits } from './limits.ts';
 import { withManagerStatus } from './manager-status.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import { findNode } from './refs.ts';
-import { isTaintKey, isTaintValue } from './validate-tolerations.ts';
 import { withRemovedNodes } from './removed-nodes.ts';
-import { validateLabels } from './validate-labels.ts';
 
 type NodeHandlers = Pick<ControlHandlers, 'listNodes' | 'getNode' | 'updateNode' | 'removeNode'>;
 

@@ -3,10 +3,10 @@ import { ClusterError, hasCode, shortId } from '#lib';
 import { NodeState } from '#proto';
 import type { Config, Network, Node, Secret, Service, Stack, Task, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
+import { quoted } from '#validation';
 import type { ReadTransaction, TableName } from '../store/types.ts';
 import { bySuccession } from '../tasks/slot.ts';
 import { findGuest } from './find-guest.ts';
-import { quoted } from './invalid.ts';
 
 const seeAlso = {
   node: 'node ls',

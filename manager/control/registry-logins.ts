@@ -11,10 +11,9 @@ import {
   registryName,
 } from '#proto';
 import type { Node, RegistryAuth } from '#proto';
+import { invalid, limits, quoted } from '#validation';
 import { untilConnected } from '../agent-requests/index.ts';
 import { clusterOf } from './cluster.ts';
-import { invalid, quoted } from './invalid.ts';
-import { limits } from './limits.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 
 type RegistryLoginHandlers = Pick<

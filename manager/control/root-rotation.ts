@@ -1,11 +1,11 @@
 import { ClusterError, assert } from '#lib';
 import { RotateRootCertificateResponse } from '#proto';
 import type { Cluster, Node, RotateRootCertificateRequest } from '#proto';
+import { invalid } from '#validation';
 import { managersWithoutRotation, withRotation } from '../ca/root-rotation.ts';
 import type { RootKeyPair } from '../ca/signer.ts';
 import { checkedClusterSpec, clusterOf, withSpec } from './cluster.ts';
 import { committed } from './committed.ts';
-import { invalid } from './invalid.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { redactCluster } from './redact.ts';
 

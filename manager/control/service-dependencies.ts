@@ -1,27 +1,13 @@
-/** Service dependencies: validation, name resolution, and the initial status of a dependent service. */
-import { DependencyCondition, DependencyConditionNames, DependencyStatus } from '#proto';
+/** Service dependencies: name resolution, cycles, and the initial status of a dependent service. */
+import { DependencyCondition, DependencyStatus } from '#proto';
 import type { ServiceDependency, ServiceSpec } from '#proto';
+import { invalid } from '#validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { isJobSpec } from '../tasks/job-config.ts';
-import { invalid, quoted, requireCount, requireEnum } from './invalid.ts';
-import { limits } from './limits.ts';
 import { findService } from './refs.ts';
 
 const field = 'spec.depends_on';
 const keyOf = (name: string): string => name.toLowerCase();
-
-export function validateDependencies({ name, dependsOn }: ServiceSpec): void {
-  requireCount(field, 'dependencies of one service', dependsOn, limits.dependenciesMax);
-  const names = new Set<string>();
-  for (const { service, condition } of dependsOn) {
-    if (service === '') throw invalid(field, 'a dependency has no service');
-    if (keyOf(service) === keyOf(name)) throw invalid(field, `${name} cannot depend on itself`);
-    if (names.has(keyOf(service)))
-      throw invalid(field, `duplicate dependency on service ${quoted(service)}`);
-    names.add(keyOf(service));
-    requireEnum(field, 'dependency condition', condition, DependencyConditionNames);
-  }
-}
 
 /**
  * The spec with its dependencies resolved to service names. NOT_FOUND, AMBIGUOUS_NAME. `before`: the current spec, whose

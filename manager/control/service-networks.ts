@@ -3,13 +3,11 @@ import { ClusterError, parseCidr } from '#lib';
 import { PublishMode } from '#proto';
 import type { Network, PortConfig, ServiceSpec } from '#proto';
 import { addressOf } from '#scheduler';
-import { isNodeNetwork } from '../allocator/needs.ts';
+import { invalid, isNodeNetwork, isUsable } from '#validation';
 import { addressKey, portKey, publishedPortsOf } from '../store/network-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
-import { invalid } from './invalid.ts';
 import { findNetwork, findService } from './refs.ts';
 import { subnetsOf } from './network-conflicts.ts';
-import { isUsable } from './validate-network.ts';
 
 const idPattern = /^[0-9a-z]{25}$/;
 

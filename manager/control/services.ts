@@ -21,12 +21,12 @@ import type {
   ServiceSpec,
   UpdateServiceRequest,
 } from '#proto';
+import { checkedServiceSpec, invalid } from '#validation';
 import { digestsAfter, imagesToResolve, unresolvedWarning } from '../images/index.ts';
 import type { ImageToResolve, ResolvedImages } from '../images/index.ts';
 import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, UpdateResult } from '../store/types.ts';
 import { committed } from './committed.ts';
-import { invalid } from './invalid.ts';
 import { generateName, isTaskChanged } from './normalise-spec.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
@@ -40,7 +40,6 @@ import type { Restored } from './revisions.ts';
 import { serviceWarnings } from './service-warnings.ts';
 import type { ResolveImages } from './resolve-images.ts';
 import {
-  checkedServiceSpec,
   newService,
   requireNameFree,
   restartDependents,

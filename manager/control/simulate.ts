@@ -3,6 +3,7 @@ import type { Ms, Random } from '#lib';
 import { Node, NodeDescription, NodeSpec, NodeState, NodeStatus, Service } from '#proto';
 import type { DescribedCluster, SimulateRequest } from '#proto';
 import type { ImageIndex } from '#scheduler';
+import { normaliseSpec, validateServiceSpec } from '#validation';
 import type { SimulatedState } from '../insight/simulate/index.ts';
 import { SimulatedCluster, simulate, simulationLimits } from '../insight/simulate/index.ts';
 import { withJobStatus } from '../orchestrator/job-runs.ts';
@@ -10,10 +11,8 @@ import type { ReadTransaction } from '../store/types.ts';
 import { isJob } from '../tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../tasks/service-config.ts';
 import { clusterOf } from './cluster.ts';
-import { normaliseSpec } from './normalise-spec.ts';
 import { validateNodeSpec } from './nodes.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
-import { validateServiceSpec } from './validate-service.ts';
 
 const servicesMax = 1_000;
 

@@ -15,9 +15,9 @@ import {
   StackStatus,
 } from '#proto';
 import type { StackRevision } from '#proto';
+import { checkedStack } from '#validation';
 import { unresolvedWarning } from '../images/index.ts';
 import {
-  checkedStack,
   contentOf,
   deployStack,
   findStackRevision,

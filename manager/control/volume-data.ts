@@ -14,6 +14,7 @@ import {
 } from '#proto';
 import type { Node, RestoreVolumeHeader, RestoreVolumeRequest, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
+import { parseStoreUrl } from '#validation';
 import { untilConnected } from '../agent-requests/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import {
@@ -23,7 +24,6 @@ import {
   backupKey,
   isMountedAnywhere,
   objectStoreOf,
-  parseStoreUrl,
   restoredVolume,
   usersOf,
   waitingFor,

@@ -2,11 +2,11 @@
 import { ClusterError } from '#lib';
 import { MountKind, clusterMountsOf, clusterVolumesOf } from '#proto';
 import type { ContainerSpec, Mount, Service, ServiceSpec, TaskSpec, Volume } from '#proto';
+import { invalid } from '#validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { isMountedAnywhere } from '../volumes/index.ts';
 import { isGlobal, replicasOf } from '../tasks/service-config.ts';
 import { isOnNode } from '../tasks/task-state.ts';
-import { invalid } from './invalid.ts';
 
 const namedMax = 5;
 

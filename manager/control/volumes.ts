@@ -9,15 +9,14 @@ import {
   Volume,
 } from '#proto';
 import type { VolumeSpec } from '#proto';
+import { checkedVolumeSpec, limits, parseStoreUrl } from '#validation';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { backupKey, objectStoreOf, parseStoreUrl } from '../volumes/index.ts';
+import { backupKey, objectStoreOf } from '../volumes/index.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { committed } from './committed.ts';
-import { limits } from './limits.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import { findNode, findVolume } from './refs.ts';
-import { checkedVolumeSpec } from './validate-volume.ts';
 import { requireNoLocalVolume, requireUnusedVolume, servicesMounting } from './volume-users.ts';
 
 type VolumeHandlers = Pick<

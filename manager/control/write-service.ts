@@ -1,4 +1,4 @@
-/** Validates and writes a created or updated service, on its own or as part of a stack. */
+/** Writes a created or updated service, on its own or as part of a stack. */
 import { ClusterError, assert } from '#lib';
 import type { Ms } from '#lib';
 import { DependencyStatus, Service, ServiceSpec } from '#proto';
@@ -8,24 +8,11 @@ import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isJobSpec } from '../tasks/job-config.ts';
 import { withSpec } from './next-service.ts';
-import { keepCredentials, normaliseSpec } from './normalise-spec.ts';
-import {
-  resolveDependencies,
-  validateDependencies,
-  waitingForAll,
-} from './service-dependencies.ts';
+import { keepCredentials } from './normalise-spec.ts';
+import { resolveDependencies, waitingForAll } from './service-dependencies.ts';
 import { resolveFiles } from './service-files.ts';
 import { resolveNetworks } from './service-networks.ts';
-import { validateServiceSpec } from './validate-service.ts';
 import { resolveVolumes } from './volume-users.ts';
-
-/** The spec with its defaults. INVALID_SPEC or UNIMPLEMENTED. */
-export function checkedServiceSpec(given: ServiceSpec): ServiceSpec {
-  const spec = normaliseSpec(given);
-  validateServiceSpec(spec);
-  validateDependencies(spec);
-  return spec;
-}
 
 export function requireNameFree(tx: ReadTransaction, name: string): void {
   const taken = tx.serviceByName(name);

@@ -2,10 +2,10 @@
 import type { Ms } from '#lib';
 import { ConcurrencyPolicy, JobRun, JobRunState, JobStatus } from '#proto';
 import type { JobSchedule, Service } from '#proto';
+import { lastDueMs, nextStartMs } from '#validation';
 import { runsKeptOf, scheduleOf } from '../tasks/job-config.ts';
 import { clockDifferenceMaxMs } from '../tasks/past-time.ts';
 import { isSame } from '../tasks/task-comparer.ts';
-import { lastDueMs, nextStartMs } from './cron-schedule-io.ts';
 
 /** Maximum runs in progress per job; further starts are skipped. */
 export const activeRunsMax = 100;

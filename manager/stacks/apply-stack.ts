@@ -13,6 +13,7 @@ import type {
   VolumeSpec,
 } from '#proto';
 import { stackLabel } from '#scheduler';
+import { within } from '#validation';
 import { createNetwork } from '../control/networks.ts';
 import { isTaskChanged, keepCredentials } from '../control/normalise-spec.ts';
 import { redactServiceSpec } from '../control/redact.ts';
@@ -38,7 +39,6 @@ import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isJobSpec, scheduleOf } from '../tasks/job-config.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
-import { within } from './checked-stack.ts';
 
 const { CREATED, UPDATED, UNCHANGED, REMOVED } = StackChangeKind;
 

@@ -2,7 +2,6 @@
  * Stacks: services deployed as one, with what they need. Owns the tables `stack` and `stackRevision`.
  */
 export { removeListed, servicesOfStack } from './apply-stack.ts';
-export { checkedStack } from './checked-stack.ts';
 export { removeStack, usedByOthers } from './clean-stack.ts';
 export { deployStack, requireRevision, restoreRevision } from './deploy-stack.ts';
 export { withKeptFiles } from './kept-files.ts';

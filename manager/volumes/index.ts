@@ -13,7 +13,7 @@
  * | `transfers.ts` | copies data from node to node |
  * | `task-verdict.ts` | tells the orchestrator when tasks must stop because of a move |
  */
-export { archiveKey, backupKey, objectStoreOf, parseStoreUrl } from './object-store.ts';
+export { archiveKey, backupKey, objectStoreOf } from './object-store.ts';
 export { isLost, isMountedAnywhere } from './location.ts';
 export { relayAddress } from './relay-address.ts';
 export { restoredVolume } from './plan-volume.ts';

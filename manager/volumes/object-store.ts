@@ -2,6 +2,7 @@
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
 import { ObjectStore } from '#proto';
+import type { StorePlace } from '#validation';
 import type { ReadTransaction } from '../store/types.ts';
 
 /** Key names from the AWS credentials and config files. */
@@ -14,23 +15,6 @@ const fields = {
 } as const;
 
 const defaultRegion = 'us-east-1';
-const keyLengthMax = 900;
-
-export interface StorePlace {
-  readonly bucket: string;
-  /** A folder, or an object that ends in .tar or .tar.gz. */
-  readonly path: string;
-}
-
-/** INVALID_SPEC unless it is s3://BUCKET or s3://BUCKET/PATH. */
-export function parseStoreUrl(url: string): StorePlace {
-  const [, bucket = '', path = ''] =
-    /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/(.*))?$/.exec(url) ?? [];
-  const isPath = !/\p{Cc}/u.test(path) && !path.split('/').some((one) => /^\.{1,2}$/.test(one));
-  if (bucket !== '' && isPath && path.length <= keyLengthMax)
-    return { bucket, path: path.replace(/\/+$/, '') };
-  throw new ClusterError('INVALID_SPEC', `invalid store URL: use s3://BUCKET/FOLDER`);
-}
 
 const isObject = (path: string): boolean => /\.tar(?:\.gz)?$/.test(path);
 

@@ -3,10 +3,11 @@ import { hasCode, messageOf } from '#lib';
 import type { Ms } from '#lib';
 import { VolumeBackup } from '#proto';
 import type { ObjectStore, Volume } from '#proto';
+import { parseStoreUrl } from '#validation';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import type { ReadTransaction, Subscription } from '../store/types.ts';
-import { backupKey, objectStoreOf, parseStoreUrl } from './object-store.ts';
+import { backupKey, objectStoreOf } from './object-store.ts';
 
 /** Pause after a failed backup, unless the schedule is shorter. */
 const retryMs: Ms = 300_000;

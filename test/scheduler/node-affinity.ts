@@ -1,5 +1,4 @@
 import test from 'ava';
-import { validateNodeAffinity } from '#manager/control/validate-node-affinity';
 import { NodeRole, SelectorOperator } from '#proto';
 import type { NodeAffinity } from '#proto';
 import { satisfiesPlacement } from '#scheduler';
@@ -8,6 +7,7 @@ import { satisfies } from '#scheduler/selector';
 import { expression, nodeTerm, preferringNodes, requiringNodes } from '#test/_support/affinity';
 import { nodeOf, outcome, taskOf, tasksOf, viewOf } from '#test/_support/placement';
 import { Placement, TaskState } from '#proto';
+import { validateNodeAffinity } from '#validation';
 
 const node = {
   ...nodeOf('n1', { labels: { zone: 'a', gen: '0206', word: 'many', empty: '' } }),

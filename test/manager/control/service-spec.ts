@@ -18,8 +18,7 @@ import {
   TaskSpec,
   UpdateConfig,
 } from '#proto';
-import { parseImageReference } from '#manager/control/image-reference';
-import { normaliseSpec } from '#manager/control/normalise-spec';
+import { normaliseSpec, parseImageReference } from '#validation';
 import { aCall, aSpec, makeTestControl, refusal, withContainer } from '../../_support/control.ts';
 
 const container = ContainerSpec.create({ image: 'web' });

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { ConcurrencyPolicy, JobRunState, JobSchedule, TaskState } from '#proto';
-import { lastDueMs, nextStartMs, scheduleProblem } from '#manager/orchestrator/cron-schedule-io';
 import { whyNotStarted, withRequestedRun } from '#manager/orchestrator/job-runs';
 import { JobWorld } from '#test/_support/job-world';
+import { lastDueMs, nextStartMs, scheduleProblem } from '#validation';
 
 const at = (text: string): number => Date.parse(text);
 const iso = (ms: number): string => new Date(ms).toISOString().slice(0, 16);

@@ -1,8 +1,7 @@
 /** Validates job settings, and rejects settings that do not apply to jobs. */
 import { ConcurrencyPolicyNames } from '#proto';
 import type { JobConfig, JobSchedule, ServiceSpec } from '#proto';
-import { scheduleProblem } from '../orchestrator/cron-schedule-io.ts';
-import { isJobSpec } from '../tasks/job-config.ts';
+import { scheduleProblem } from './cron-schedule-io.ts';
 import { invalid, quoted, requireDuration, requireEnum, requireRange } from './invalid.ts';
 import { limits } from './limits.ts';
 
@@ -45,7 +44,7 @@ function validateConfig({ backoffLimit = 0, deadlineMs, ttlMs = 0, schedule }: J
 /** INVALID_SPEC for the first invalid field. */
 export function validateJob(spec: ServiceSpec): void {
   const { job, mode } = spec;
-  if (!isJobSpec(spec)) {
+  if (spec.mode?.kind !== 'replicatedJob' && spec.mode?.kind !== 'globalJob') {
     if (job === undefined) return;
     throw invalid(
       'spec.job',

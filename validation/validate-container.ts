@@ -7,7 +7,7 @@ import { validateHooks } from './validate-hooks.ts';
 import { validateLabels } from './validate-labels.ts';
 import { requireEach, requirePath, requireText, validateProcess } from './validate-process.ts';
 import { validateRuntimeOptions } from './validate-runtime-options.ts';
-import { validateFiles } from './service-files.ts';
+import { validateFiles } from './validate-files.ts';
 import { limits } from './limits.ts';
 import { volumeNamePattern } from './validate-volume.ts';
 

@@ -1,6 +1,6 @@
 import { VolumeSpec } from '#proto';
 import type { VolumeBackupPolicy } from '#proto';
-import { parseStoreUrl } from '../volumes/index.ts';
+import { parseStoreUrl } from './store-url.ts';
 import { invalid, quoted, requireDuration, requireRange } from './invalid.ts';
 import { limits } from './limits.ts';
 import { validateLabels } from './validate-labels.ts';

@@ -2,9 +2,16 @@
 import { formatIpAddress, parseIpAddress } from '#lib';
 import { EndpointMode, EndpointModeNames, PublishMode, UpdateOrder } from '#proto';
 import type { DnsConfig, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from '#proto';
-import { isNodeNetwork } from '../allocator/needs.ts';
 import { invalid, quoted, requireCount, requireDuration, requireEnum } from './invalid.ts';
 import { limits } from './limits.ts';
+
+/** Networks local to each node: no addresses are assigned on them. */
+const nodeNetworks: ReadonlySet<string> = new Set(['host', 'none', 'bridge']);
+
+/** Whether it is the node's own "host", "none" or "bridge" network. */
+export function isNodeNetwork(name: string): boolean {
+  return nodeNetworks.has(name);
+}
 
 const aliasPattern =
   /^(?=.{1,253}$)[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?(?:\.[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?)*$/;

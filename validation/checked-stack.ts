@@ -1,17 +1,16 @@
 /** Validates a stack on its own, before anything is resolved or written. */
 import { ClusterError } from '#lib';
 import { ChartRelease, StackSpec } from '#proto';
-import type { StackSecret } from '#proto';
+import type { ContainerFile, StackSecret } from '#proto';
 import { stackLabel } from '#scheduler';
-import { invalid, quoted, requireCount } from '../control/invalid.ts';
-import { limits } from '../control/limits.ts';
-import type { FileKind } from '../control/refs.ts';
-import { validateLabels } from '../control/validate-labels.ts';
-import { checkedNetworkSpec } from '../control/validate-network.ts';
-import { validateName } from '../control/validate-service.ts';
-import { checkedVolumeSpec } from '../control/validate-volume.ts';
-import { checkedFile } from '../control/write-file.ts';
-import { checkedServiceSpec } from '../control/write-service.ts';
+import { invalid, quoted, requireCount } from './invalid.ts';
+import { limits } from './limits.ts';
+import { validateLabels } from './validate-labels.ts';
+import { checkedNetworkSpec } from './validate-network.ts';
+import { validateName } from './validate-service.ts';
+import { checkedVolumeSpec } from './validate-volume.ts';
+import { checkedFile } from './validate-files.ts';
+import { checkedServiceSpec } from './checked-service.ts';
 
 /** Maximum encoded size of the chart, including its values. */
 const chartBytesMax = 262_144;
@@ -77,7 +76,10 @@ export function checkedStack(given: StackSpec | undefined): StackSpec {
         " create the largest with 'tsctl config create', and declare them as external",
     );
   // Secrets and configs have the same fields.
-  const filesOf = (kind: FileKind, list: readonly StackSecret[]): readonly StackSecret[] =>
+  const filesOf = (
+    kind: ContainerFile['kind'],
+    list: readonly StackSecret[],
+  ): readonly StackSecret[] =>
     checkedParts(
       name,
       kind,
