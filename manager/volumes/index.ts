@@ -5,6 +5,7 @@
  * | file | what it does |
  * |---|---|
  * | `assign-volumes.ts` | assigns a new volume to its first task's node |
+ * | `claims.ts` | finds the service and the slot that a volume belongs to |
  * | `location.ts` | tells the scheduler where the tasks of a volume can run |
  * | `plan-volume.ts` | decides the next step of a move, loss or removal |
  * | `volume-mover.ts` | runs these steps |

@@ -99,7 +99,9 @@ function planMove(volume: Volume, facts: VolumeFacts): VolumeStep {
   const isDrained = source.spec?.availability === Availability.DRAIN;
   const mustLeave =
     move?.isRequested === true || facts.isNeededElsewhere || (isDrained && facts.userCount > 0);
-  if (move === undefined) return mustLeave ? begin(volume, facts) : none;
+  // A volume without tasks leaves a drained node too, as soon as another node can take it.
+  if (move === undefined)
+    return mustLeave || (isDrained && facts.target() !== undefined) ? begin(volume, facts) : none;
   // Its tasks were stopped for the move, and no new one has been created yet.
   if (!mustLeave && !(isDrained && isLeaving(volume))) {
     const oldCopies = copiesWith(volume, [copyOf(move.nodeId, epoch + 1)]);

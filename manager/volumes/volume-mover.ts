@@ -5,6 +5,7 @@
 import { Pacer, hasCode, messageOf, sleep, withDeadline } from '#lib';
 import type { Counter, Ms } from '#lib';
 import {
+  Availability,
   TaskState,
   VolumeMovePhase,
   VolumeSendMode,
@@ -19,6 +20,7 @@ import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import { isRelevantNodeChange } from '../orchestrator/node-table.ts';
 import type { Commit, ReadTransaction, StoreEvent, Subscription } from '../store/types.ts';
 import { acceptsEmptyVolume } from '../tasks/service-config.ts';
+import { nextUserOf } from './claims.ts';
 import { afterCopy, planVolume } from './plan-volume.ts';
 import type { VolumeStep } from './plan-volume.ts';
 import type { VolumeTransfers } from './transfers.ts';
@@ -125,7 +127,8 @@ export class VolumeMover implements LeaderLoop {
         volume.isRemoving ||
         volume.move !== undefined ||
         volume.oldCopies.some(({ isKept }) => !isKept);
-      isUnfinished ||= isActive || waiting.length > 0;
+      const isDrained = image.get('node', volume.nodeId)?.spec?.availability === Availability.DRAIN;
+      isUnfinished ||= isActive || isDrained || waiting.length > 0;
       const step = await this.#plan(image, volume, waiting, signal);
       await this.#take(volume, step);
     }
@@ -179,8 +182,8 @@ export class VolumeMover implements LeaderLoop {
       },
     });
     if (!isAsked) return first;
-    const [task] = [...waiting, ...users];
-    const nodeId = task && (await this.#targetFor(image, volume, task, signal));
+    const [task = nextUserOf(image, volume)] = [...waiting, ...users];
+    const nodeId = await this.#targetFor(image, volume, task, signal);
     return planVolume(volume, { ...facts, target: () => nodeId });
   }
 

@@ -1,8 +1,9 @@
 /** Volumes move with their tasks: never two writers, never lost data, whatever fails in between. */
 import test from 'ava';
 import { seededRandom } from '#lib';
-import { Availability, NodeSpec, NodeState, VolumeLossAction } from '#proto';
+import { Availability, NodeSpec, NodeState, TaskSpec, VolumeLossAction } from '#proto';
 import type { ProposalFate } from '#test/_support/faulty-replicator';
+import { withConstraints } from '#test/_support/orchestration';
 import { VolumeWorld } from '#test/_support/volume-world';
 
 const drained = NodeSpec.create({ availability: Availability.DRAIN });
@@ -29,6 +30,30 @@ test('a drain moves the volume, and the earlier copy is deleted', async (t) => {
   t.true(sim.written > 100);
   t.deepEqual(sim.faults, []);
 });
+
+for (const how of ['scaled to 0', 'removed'])
+  test(`a drain moves the volume of a service that was ${how}`, async (t) => {
+    const sim = new VolumeWorld(5);
+    await sim.start(3);
+    await writeFor(sim, 1);
+    const before = sim.nodeId;
+    const [excluded, allowed = ''] = [...sim.hosts.keys()].filter((id) => id !== before);
+    await sim.world.changeService('db', (service) => ({
+      ...service,
+      isRemoving: how === 'removed',
+      spec: service.spec && {
+        ...service.spec,
+        mode: { kind: 'replicated', replicated: { replicas: 0 } },
+        task: TaskSpec.create({ ...service.spec.task, ...withConstraints(`node.id!=${excluded}`) }),
+      },
+    }));
+    await sim.world.clock.advance(5_000);
+    await sim.world.changeNode(before, (node) => ({ ...node, spec: drained }));
+    await sim.world.clock.advance(10_000);
+    const { id = '', nodeId = '' } = sim.volume ?? {};
+    t.true((how === 'removed' ? [allowed, excluded] : [allowed]).includes(nodeId));
+    t.is(sim.hosts.get(nodeId)?.read(id), String(sim.written));
+  });
 
 test('a copy that fails while nothing can be written is tried again', async (t) => {
   let fate: ProposalFate = 'commit';
