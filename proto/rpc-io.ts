@@ -219,10 +219,27 @@ export function callDuplex<Request, Response>(
     grpcOptions({ deadlineMs: options.deadlineMs ?? Number.POSITIVE_INFINITY }),
   );
   cancelOnAbort(call, options.signal);
+  noteEnd(call);
   return call;
 }
 
-/** Writes with backpressure: resolves when the stream accepts more data. */
+const closed = (): ClusterError => new ClusterError('CANCELLED', 'the stream was closed');
+
+const errorOfEnd = (status: grpc.StatusObject): ClusterError =>
+  status.code === grpc.status.OK ? closed() : fromStatus(status);
+
+/** How the calls ended that were passed to `noteEnd`. */
+const ends = new WeakMap<object, grpc.StatusObject>();
+
+/**
+ * Call this for a client's call before `writeTo` is used on it. Once the server has ended a call, grpc-js buffers further
+ * writes for ever, and emits neither 'drain' nor 'close'.
+ */
+export function noteEnd(call: Pick<grpc.ClientWritableStream<unknown>, 'once'>): void {
+  call.once('status', (status: grpc.StatusObject) => ends.set(call, status));
+}
+
+/** Writes with backpressure: resolves when the stream accepts more data, and rejects if it never will. */
 export function writeTo<T>(
   stream:
     | grpc.ClientDuplexStream<T, unknown>
@@ -232,20 +249,25 @@ export function writeTo<T>(
   message: T,
 ): Promise<void> {
   if (stream.write(message)) return Promise.resolve();
+  const ended = ends.get(stream);
+  if (ended !== undefined) return Promise.reject(errorOfEnd(ended));
+  if (stream.destroyed) return Promise.reject(closed());
   return new Promise((resolve, reject) => {
     const settle = (end: () => void): void => {
       stream.off('drain', onDrain);
       stream.off('error', onError);
       stream.off('close', onClose);
+      stream.off('status', onStatus);
       end();
     };
     const onDrain = (): void => settle(resolve);
     const onError = (error: unknown): void => settle(() => reject(fromStatus(error)));
-    const onClose = (): void =>
-      settle(() => reject(new ClusterError('CANCELLED', 'the stream was closed')));
+    const onClose = (): void => settle(() => reject(closed()));
+    const onStatus = (status: grpc.StatusObject): void => settle(() => reject(errorOfEnd(status)));
     stream.on('drain', onDrain);
     stream.on('error', onError);
     stream.on('close', onClose);
+    stream.on('status', onStatus);
   });
 }
 

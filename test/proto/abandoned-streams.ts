@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import test from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
-import { BackupChunk, ControlService } from '#proto';
+import { BackupChunk, ControlService, ExecInput } from '#proto';
 import type { Handlers } from '#proto';
-import { callServerStream, grpc } from '#proto/rpc';
+import { callDuplex, callServerStream, grpc, writeTo } from '#proto/rpc';
 import { serve } from '#proto/serve-io';
 import { poll } from '#test/_support/poll';
 
@@ -69,3 +69,16 @@ for (const [how, messageBytes] of [
     });
     t.is(open.count, 11);
   });
+
+test('writes to a call that has ended are rejected with its error', async (t) => {
+  const { address, close } = await endlessServer(1);
+  t.teardown(close);
+  const client = new grpc.Client(address, grpc.credentials.createInsecure());
+  t.teardown(() => client.close());
+  const call = callDuplex(client, ControlService.exec).on('error', () => undefined);
+  await new Promise((resolve) => call.once('status', resolve));
+  const writeAll = async (): Promise<void> => {
+    for (;;) await writeTo(call, ExecInput.create());
+  };
+  await t.throwsAsync(writeAll, { code: 'UNIMPLEMENTED' });
+});

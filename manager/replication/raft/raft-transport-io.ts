@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { ClusterError, messageOf } from '#lib';
 import type { Clock, Counter, Logger, Metrics, Ms, Random } from '#lib';
 import { RaftTransportService, SnapshotChunk } from '#proto';
-import { fromStatus, grpc, methodDefinition, writeTo } from '#proto/rpc';
+import { fromStatus, grpc, methodDefinition, noteEnd, writeTo } from '#proto/rpc';
 import type { MemberId, RaftMessage, SnapshotMeta, Transport } from 'raft-ts';
 import { RaftLink } from './raft-link-io.ts';
 import { toSnapshotHeader } from './raft-wire.ts';
@@ -133,6 +133,7 @@ function openUpload(client: grpc.Client, signal: AbortSignal): Upload {
   signal.addEventListener('abort', onAbort, { once: true });
   if (signal.aborted) onAbort();
   call.on('error', () => undefined);
+  noteEnd(call);
   settled.promise.catch(() => undefined);
   return { call, done: settled.promise };
 }

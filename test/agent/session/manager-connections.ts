@@ -1,5 +1,8 @@
 /** `ManagerConnections` on loopback, with fake managers. */
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { connect, createServer, Socket } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
@@ -10,6 +13,8 @@ import * as wire from '#proto';
 import { serve } from '#proto/serve-io';
 import { channelOptions, grpc } from '#proto/rpc';
 import { ManagerConnections, ManagerAddresses } from '#agent';
+import { ContainerLogs } from '#agent/runtime/containerd/logs-io';
+import { openFilesIn, untilClosed } from '#test/_support/open-files';
 import { poll } from '#test/_support/poll';
 import { reportTime } from '#test/_support/time-target';
 
@@ -310,4 +315,38 @@ test('aborted work is aborted on the manager', async (t) => {
   await t.throwsAsync(incoming.next());
   await poll('the end', () => isOver);
   t.pass();
+});
+
+test('a log that is larger than all buffers is closed when the manager has read enough', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'tessera-unit-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  writeFileSync(join(folder, 't1.main.out'), `${'x'.repeat(1_000)}\n`.repeat(20_000));
+  const logs = new ContainerLogs({ folder, clock: systemClock(), log: silentLogger });
+  logs.start();
+  t.teardown(() => logs.stop());
+  let wasOpen = false;
+  const address = await manager(t, {
+    // Ends the call without an error, as the leader does when the client has left.
+    async *work(request) {
+      await request[Symbol.asyncIterator]().next();
+      wasOpen = openFilesIn(folder).length > 0;
+      yield* [];
+    },
+  });
+  const { connections } = connectionsTo(t, address);
+  open(connections);
+  const { signal } = new AbortController();
+  const link = connections.openWork(signal);
+  const watching = Array.fromAsync(link.incoming);
+  const sending = t.throwsAsync(
+    async () => {
+      for await (const record of logs.read('t1.main', wire.LogOptions.create(), signal))
+        await link.send({ body: { kind: 'log', log: wire.LogChunk.create(record) } });
+    },
+    { code: 'CANCELLED' },
+  );
+  await watching;
+  t.true(wasOpen);
+  await untilClosed(folder);
+  await sending;
 });

@@ -1,12 +1,18 @@
 import { createHash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { ClusterError, deferred } from '#lib';
-import { ExecStart, TerminalSize, windowBytes } from '#proto';
+import { RootFolder } from '#lib/archive-io';
+import { readFiles, writeFiles } from '#agent/runtime/containerd/files-program-io';
+import { ExecStart, ReadFiles, TerminalSize, windowBytes, WriteFiles } from '#proto';
 import type { ExecInput } from '#proto';
 import { runExec } from '#cli/exec/exec-session';
 import type { ExecIo } from '#cli/exec/exec-session';
 import { execWorld, FakeProgram, nothing } from '../../_support/exec-world.ts';
+import { openFilesIn, untilClosed } from '../../_support/open-files.ts';
 import { poll } from '../../_support/poll.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -141,4 +147,49 @@ test('start errors keep their code', async (t) => {
     code: 'NOT_FOUND',
     message: /no container sidecar: it has main/,
   });
+});
+
+/** A container's root with a file that is larger than the window and all buffers. */
+function rootWithLargeFile(t: ExecutionContext): string {
+  const folder = mkdtempSync(join(tmpdir(), 'tessera-unit-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  mkdirSync(join(folder, 'data'));
+  writeFileSync(join(folder, 'data/large'), Buffer.alloc(4 * windowBytes));
+  return folder;
+}
+
+const copyOut = async (folder: string) =>
+  readFiles(await RootFolder.open(folder, 'inside'), ReadFiles.create({ path: '/data' }));
+
+test('a copy out of a task closes its files when the client leaves in the middle', async (t) => {
+  const folder = rootWithLargeFile(t);
+  const { connection, start } = execWorld(t, await copyOut(folder));
+  const write = async (): Promise<void> => {
+    await poll('the file is open', () => openFilesIn(`${folder}/data/large`).length > 0);
+    throw new Error('the pipe is closed');
+  };
+  await t.throwsAsync(runExec(connection, start, io({ write })));
+  await untilClosed(folder);
+});
+
+test('a copy into a task closes its files when the connection breaks in the middle', async (t) => {
+  const [from, to] = [rootWithLargeFile(t), rootWithLargeFile(t)];
+  const source = await copyOut(from);
+  const request = WriteFiles.create({ path: '/copy' });
+  const program = await writeFiles(await RootFolder.open(to, 'inside'), request);
+  const { connection, start, sockets } = execWorld(t, program);
+  async function* input(): AsyncGenerator<Uint8Array> {
+    let sentBytes = 0;
+    for await (const bytes of source.output) {
+      yield bytes;
+      sentBytes += bytes.length;
+      if (sentBytes > 2 * windowBytes) break;
+    }
+    await poll('the file is open', () => openFilesIn(`${to}/copy/large`).length > 0);
+    for (const socket of sockets) socket.destroy();
+  }
+  await t.throwsAsync(runExec(connection, start, io({ input: input() })), { code: 'UNAVAILABLE' });
+  await source.close();
+  await untilClosed(from);
+  await untilClosed(to);
 });

@@ -8,8 +8,10 @@ import { systemClock } from '#lib/clock-io';
 import { encodeFrame } from '#manager/replication/raft/raft-frames';
 import { RaftLink } from '#manager/replication/raft/raft-link-io';
 import { receiveRaftLink } from '#manager/replication/raft/raft-link-receiver-io';
+import { NodeRaftTransport } from '#manager/replication/raft/raft-transport-io';
 import { toWire } from '#manager/replication/raft/raft-wire';
 import { FrameReader, RaftBatch, frameBytesMax } from '#proto';
+import { grpc } from '#proto/rpc';
 import type { RaftMessage } from 'raft-ts';
 import { poll } from '../../_support/poll.ts';
 import { VirtualClock } from '../../_support/virtual-clock.ts';
@@ -154,4 +156,33 @@ test('a peer that is silent for three seconds is redialled, one that still reads
   link.send(heartbeat(8));
   await poll('a second connection', () => end.sockets.length === 2);
   t.true(end.sockets.length === 2);
+});
+
+test('a snapshot that is larger than all buffers is closed when the peer is gone', async (t) => {
+  const { address } = await listen(t, (socket) => socket.destroy());
+  const client = new grpc.Client(address, grpc.credentials.createInsecure());
+  t.teardown(() => client.close());
+  const transport = new NodeRaftTransport({
+    ...basics,
+    channelFor: () => client,
+    socketFor,
+    addressOf: () => ({ nodeId: 'm2', address }),
+    clock: systemClock(),
+    metrics: silentMetrics,
+  });
+  let isClosed = false;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    try {
+      for (;;) yield new Uint8Array(64 << 10);
+    } finally {
+      isClosed = true;
+    }
+  }
+  const envelope = { from: 1, to: 2, term: 1, previousIndex: 0, previousTerm: 0 };
+  const header: RaftMessage = { ...envelope, kind: 'append', entries: [], commit: 0 };
+  const meta = { index: 1, term: 1, membership: { members: [] } };
+  const { signal } = new AbortController();
+  const sent = transport.sendSnapshot(header, meta, chunks(), signal);
+  await t.throwsAsync(sent, { code: 'UNAVAILABLE' });
+  t.true(isClosed);
 });
