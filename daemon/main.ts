@@ -15,6 +15,7 @@ import { helpText, parseConfig, parseFlags } from './options/options.ts';
 import type { Given } from './options/options.ts';
 import { run } from './run-io.ts';
 import type { Running } from './run-io.ts';
+import { handleUncaughtErrors } from './uncaught-errors-io.ts';
 import { simulatedHost } from './agent/simulated-host.ts';
 
 /** After SIGTERM the process exits within this time even if something hangs. Containers keep running. */
@@ -85,16 +86,7 @@ process.on('SIGHUP', () => {
   reloading = reloading.then(reload);
 });
 
-process.on('uncaughtException', (error) => {
-  // For example a log that cannot be written.
-  const isKnown = error instanceof ClusterError && error.code !== 'INTERNAL';
-  log.error(isKnown ? 'tesserad cannot continue' : 'uncaught exception', { err: error });
-  process.exit(1);
-});
-process.on('unhandledRejection', (error) => {
-  log.error('unhandled rejection', { err: error });
-  process.exit(1);
-});
+handleUncaughtErrors(log, metrics);
 
 let running: Running;
 try {
