@@ -105,6 +105,8 @@ remove_groups() {
       # Containers are still running if containerd did not respond. PID 0 is a process in another PID namespace, and
       # 'kill 0' would signal this script's own process group.
       find "$group" -name cgroup.procs -exec cat {} + | grep -vx 0 | xargs -r kill -KILL 2>/dev/null || :
+      # In version 1, a frozen process does not exit until it is thawed.
+      [ ! -e "$group/freezer.state" ] || echo THAWED >"$group/freezer.state" || :
       # A group is busy until its processes have exited.
       for _ in 1 2 3 4 5 6 7 8 9 10; do
         find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || :

@@ -2,15 +2,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { ClusterError } from '#lib';
 import { toolEnvironment } from '../host/command-io.ts';
 
 /**
- * The processes resume when standard input closes, which also happens if the agent is killed. Arguments: cgroup v2
- * or v1 control files.
+ * The processes resume when standard input closes, which also happens if the agent is killed. The script outlasts the
+ * signals that end the agent, and its own write to a dead agent. Arguments: cgroup v2 or v1 control files.
  */
 const script = `
+trap '' HUP INT TERM PIPE
 pause() {
   case $1 in
   */freezer.state) echo FROZEN >"$1"; state=$1 wanted=FROZEN ;;
@@ -58,6 +59,26 @@ async function resume(file: string): Promise<void> {
     if (!['ENOENT', 'ENODEV'].includes(code)) throw error;
   }
 }
+
+/**
+ * Resumes the containers that stayed paused because the agent was killed together with its script. Call this at the start,
+ * before any pause. `cgroupParent`: the parent of the containers' cgroups, which other programs may use too.
+ */
+export async function resumeAll(cgroupParent: string): Promise<void> {
+  for (const [top, name] of [
+    ['/sys/fs/cgroup/freezer', 'freezer.state'],
+    ['/sys/fs/cgroup', 'cgroup.freeze'],
+  ]) {
+    const groups = await readdir(`${top}${cgroupParent}`).catch(() => []);
+    for (const group of groups.filter((one) => containerGroup.test(one))) {
+      const file = `${top}${cgroupParent}/${group}/${name}`;
+      if (existsSync(file)) await resume(file);
+    }
+  }
+}
+
+/** `<task id>.<container name>` */
+const containerGroup = /^[a-z0-9]{25}\./;
 
 const paused = new Set<number>();
 

@@ -99,6 +99,17 @@ export function processesOf(lab: string, host?: string): number[] {
   return [...pids];
 }
 
+/** In version 1, a frozen process does not exit on SIGKILL until it is thawed. A backup freezes tasks. */
+function thaw(path: string): void {
+  for (const dir of groupDirs(path).flatMap(subgroups)) {
+    try {
+      writeFileSync(`${dir}/freezer.state`, 'THAWED', { flag: 'r+' });
+    } catch {
+      // The group belongs to another controller, or was removed in the meantime.
+    }
+  }
+}
+
 /** Sends SIGKILL until no processes are left. DEADLINE_EXCEEDED after 15 s. */
 export async function killAll(lab: string, host?: string): Promise<void> {
   for (let tries = 0; tries < 1500; tries++) {
@@ -111,6 +122,8 @@ export async function killAll(lab: string, host?: string): Promise<void> {
         // It has already exited.
       }
     }
+    // After the signals, so that the tasks do not run again.
+    if (tries > 0) thaw(host === undefined ? lab : `${lab}/${host}`);
     await delay(10);
   }
   throw new ClusterError(

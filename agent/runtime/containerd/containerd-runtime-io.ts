@@ -26,6 +26,7 @@ import { ContainerObjects, terminalOf } from './container-objects-io.ts';
 import type { Listed, Prepared } from './container-objects-io.ts';
 import { ContainerTasks, killSignal } from './container-tasks-io.ts';
 import { Shell } from '../../host/shell-io.ts';
+import { resumeAll } from '../../volumes/pause-io.ts';
 import { AttachedContainers } from './attached-containers-io.ts';
 import { ContainerExec } from './exec-io.ts';
 import { FirstProcesses } from './process-spec-io.ts';
@@ -289,6 +290,7 @@ export class ContainerdRuntime implements Runtime {
 
   /** Call once, before the first `create`: creates the namespace and removes a crashed agent's leftovers. */
   async sweep(signal: AbortSignal): Promise<void> {
+    await resumeAll(this.#options.cgroupParent);
     await this.images.ensureNamespace(signal);
     await this.#objects.sweep(signal);
     await this.#exec.sweep();

@@ -1,7 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { isPaused, whilePaused } from '#agent/volumes/pause-io';
+import { isPaused, resumeAll, whilePaused } from '#agent/volumes/pause-io';
 import { poll } from '#test/_support/poll';
 
 /** Folder of a new cgroup, v1 or v2; undefined where this process cannot create one. */
@@ -64,4 +64,21 @@ test('processes are frozen while the work runs, and resume afterwards', async (t
       return Promise.resolve(true);
     });
   }
+});
+
+test('containers that a killed agent left paused are resumed, and other groups are not', async (t) => {
+  const isOld = existsSync('/sys/fs/cgroup/freezer');
+  const [top, name, frozen, thawed] = isOld
+    ? (['/sys/fs/cgroup/freezer', 'freezer.state', 'FROZEN', 'THAWED'] as const)
+    : (['/sys/fs/cgroup', 'cgroup.freeze', '1', '0'] as const);
+  const parent = `/tessera-test-resume-${process.pid}`;
+  const groups = [`${'a'.repeat(25)}.main`, 'other'].map((one) => `${top}${parent}/${one}`);
+  for (const group of groups) mkdirSync(group, { recursive: true });
+  t.teardown(() => {
+    for (const group of [...groups, `${top}${parent}`]) rmdirSync(group);
+  });
+  for (const group of groups) writeFileSync(`${group}/${name}`, frozen);
+  await resumeAll(parent);
+  const states = groups.map((group) => readFileSync(`${group}/${name}`, 'utf8').trim());
+  t.deepEqual(states, [thawed, frozen]);
 });
