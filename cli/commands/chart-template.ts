@@ -11,6 +11,7 @@ import type { SourceFlags } from '../chart/source-flags.ts';
 import { addValueFlags, readValues } from '../chart/value-flags.ts';
 import type { ValueFlags } from '../chart/value-flags.ts';
 import { addExamples, collect } from '../flags/shared-flags.ts';
+import { printData } from '../output/safe-terminal.ts';
 
 interface Options extends SourceFlags, ValueFlags {
   readonly showOnly?: readonly string[];
@@ -55,13 +56,13 @@ export const command: CommandModule = {
           if (found.length === 0)
             throw new UsageError(`--show-only ${one}: the chart renders no such file`);
           for (const file of found)
-            cli.terminal.out(others.includes(file) ? file.text : shown(file));
+            printData(cli.terminal, others.includes(file) ? file.text : shown(file));
         }
         return;
       }
       if (files.length === 0)
         throw new ClusterError('INVALID_ARGUMENT', `${reference} renders nothing`);
-      for (const file of files) cli.terminal.out(shown(file));
+      for (const file of files) printData(cli.terminal, shown(file));
     });
   },
 };

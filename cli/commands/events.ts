@@ -10,6 +10,7 @@ import { parseSince } from '../flags/parse/since.ts';
 import { addExamples, collect } from '../flags/shared-flags.ts';
 import { addFormatFlag, formatOf } from '../output/format.ts';
 import { UsageError } from '../cli.ts';
+import { printData } from '../output/safe-terminal.ts';
 
 interface Options {
   readonly since?: string;
@@ -81,7 +82,7 @@ export const command: CommandModule = {
         if (filtered([event], options.filter, matchers(nodes)).length === 0) continue;
         if (format === 'text') cli.terminal.out(eventLine(event));
         else if (format === 'json') cli.terminal.out(`${JSON.stringify(eventJson(event))}\n`);
-        else cli.terminal.out(format.render([eventFields(event)]));
+        else printData(cli.terminal, format.render([eventFields(event)]));
       }
     });
   },

@@ -8,6 +8,7 @@ import { readInput } from '../files/input-file-io.ts';
 import { parseDuration } from '../flags/parse/duration.ts';
 import { addExternalCaFlag } from '../cluster/docker-flags.ts';
 import { followRotation } from '../cluster/root-rotation.ts';
+import { printData } from '../output/safe-terminal.ts';
 
 interface Options {
   readonly rotate?: boolean;
@@ -51,7 +52,7 @@ export const command: CommandModule = {
       };
       const connection = await cli.connect();
       const print = (cluster: Cluster | undefined): void =>
-        cli.terminal.out(new TextDecoder().decode(cluster?.rootCa?.certificatePem));
+        printData(cli.terminal, new TextDecoder().decode(cluster?.rootCa?.certificatePem));
       if (options.rotate !== true) {
         print((await connection.call(ControlService.getCluster)).cluster);
         return;

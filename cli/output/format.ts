@@ -7,6 +7,7 @@ import type { Template, TemplateFunctions } from '#lib/template';
 import { UsageError } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import { renderTable } from './table.ts';
+import { printData } from './safe-terminal.ts';
 
 /** `-o` is kubectl's name for it. */
 class OutputOption extends Option {
@@ -100,7 +101,7 @@ export function printValue(
   { json, fields }: Printable,
 ): void {
   if (format === 'json') cli.terminal.out(`${JSON.stringify(json, undefined, 2)}\n`);
-  else cli.terminal.out(format.render([fields]));
+  else printData(cli.terminal, format.render([fields]));
 }
 
 /** Adds fields under the names that docker's templates use. They are hidden from `json`. */

@@ -4,6 +4,7 @@ import type { MessageCodec } from '#proto';
 import type { Cli } from '../cli.ts';
 import { formatOf } from './format.ts';
 import type { Printable } from './format.ts';
+import { printData } from './safe-terminal.ts';
 
 export const printableMessage = <T>(codec: MessageCodec<T>, message: T): Printable => ({
   json: toJson(codec, message),
@@ -30,7 +31,7 @@ export async function inspectAll(
   if (chosen === 'json') {
     const objects = found.map(({ json }) => json);
     cli.terminal.out(`${JSON.stringify(objects, undefined, 2)}\n`);
-  } else cli.terminal.out(chosen.render(found.map(({ fields }) => fields)));
+  } else printData(cli.terminal, chosen.render(found.map(({ fields }) => fields)));
   if (errors.length > 0) throw errors[0];
 }
 

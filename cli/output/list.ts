@@ -5,6 +5,7 @@ import type { OutputTemplate } from './format.ts';
 import { fitTable, omitColumns } from './fit-table.ts';
 import type { FlexibleColumns } from './fit-table.ts';
 import { renderTable } from './table.ts';
+import { printData } from './safe-terminal.ts';
 
 export const listFormats = ['table', 'json', 'name'] as const;
 
@@ -63,7 +64,7 @@ function printByTemplate<T>(cli: Cli, template: OutputTemplate, listing: Listing
       [...new Map<string, unknown>([...columns, ...others])].sort(([a], [b]) => (a < b ? -1 : 1)),
     );
   });
-  cli.terminal.out(template.render(values, headers));
+  printData(cli.terminal, template.render(values, headers));
 }
 
 function printTable<T>(cli: Cli, { trunc = true }: ListOptions, listing: Listing<T>): void {

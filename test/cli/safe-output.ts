@@ -26,7 +26,7 @@ test('errors have no control characters, whoever caused them', async (t) => {
   t.notRegex(err, /[^\P{Cc}\n]/u);
 });
 
-test('labels have no control characters on a terminal, and stay as they are in a pipe', async (t) => {
+test('control characters of labels are escaped, except by a template in a pipe', async (t) => {
   const spec = ServiceSpec.create({ name: 'web', labels: { note: clear } });
   const service = Service.create({ id: 'a', spec });
   const daemon = new FakeDaemon()
@@ -34,11 +34,18 @@ test('labels have no control characters on a terminal, and stay as they are in a
     .on(ControlService.listServices, () => ListServicesResponse.create({ services: [service] }))
     .on(ControlService.listNodes, () => ListNodesResponse.create())
     .on(ControlService.listNetworks, () => ListNetworksResponse.create());
-  const inspect = ['service', 'inspect', '--pretty', 'web'];
-  const onTerminal = await tsctl(daemon, inspect, { isTty: true });
-  t.true(onTerminal.out.includes(`note=${shown}\n`), onTerminal.err);
-  const inPipe = await tsctl(daemon, inspect);
-  t.true(inPipe.out.includes(`note=${clear}\n`), inPipe.out);
+  const inspect = async (isTty: boolean, ...flags: string[]): Promise<string> =>
+    (await tsctl(daemon, ['service', 'inspect', ...flags, 'web'], { isTty })).out;
+  const escaped = String.raw`x\u001b[2J\u009b2Jy`;
+  for (const isTty of [true, false]) {
+    t.true((await inspect(isTty, '--pretty')).includes(`note=${escaped}\n`));
+    const json = await inspect(isTty);
+    t.notRegex(json, /[^\P{Cc}\n]/u);
+    t.like(JSON.parse(json), [{ spec: { labels: { note: clear } } }]);
+  }
+  const template = ['--format', '{{.spec.labels.note}}'];
+  t.is(await inspect(true, ...template), `${escaped}\n`);
+  t.is(await inspect(false, ...template), `${clear}\n`);
 });
 
 test('node errors among log lines have no control characters', (t) => {
