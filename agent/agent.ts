@@ -12,6 +12,7 @@ import { Reconciler } from './reconciler.ts';
 import { Session } from './session/session.ts';
 import { StateSaver } from './host/state-saver.ts';
 import { StatusSender } from './session/status-sender.ts';
+import { reportedStatus } from './task/local-restart.ts';
 import { isNews } from './task/status.ts';
 import type { TaskView } from './task/task-record.ts';
 import { VolumeStreams } from './volumes/volume-streams.ts';
@@ -80,6 +81,7 @@ export class Agent {
       areNetworksSettled: () => this.#networks.isSettled,
       isolationProblem: () => isolationProblem(this.#description.problems),
       random: random.fork('reconciler'),
+      aloneAtMs: () => this.#session.aloneAtMs,
       onStatus: (taskId, status, isAwaited) => this.#statuses.report(taskId, status, isAwaited),
       isReported: (taskId) => !this.#statuses.isWaiting(taskId),
       onForgotten: (taskId) => this.#statuses.drop(taskId),
@@ -124,6 +126,7 @@ export class Agent {
       describe: () => this.#description,
       onInfo: (info) => options.onSession(info),
       onOpen: () => this.#sessionOpened(),
+      onWithout: () => this.#reconciler.driveAll(),
       onAssignments: (assignments) => this.#takeAssignments(assignments),
       onNetworks: (changes) => this.#takeNetworks(changes),
       onAccepted: (sequence) => this.#statuses.accepted(sequence),
@@ -353,6 +356,7 @@ export class Agent {
     const known = new Map(tasks.map((task) => [task.id, task.status]));
     const missed = this.#reconciler
       .views()
+      .map(({ task, status }) => ({ task, status: reportedStatus(status) }))
       .filter(({ task, status }) => known.has(task.id) && isNews(known.get(task.id), status));
     this.#isSettled = true;
     this.#statuses.resume(new Map(missed.map(({ task, status }) => [task.id, status])));

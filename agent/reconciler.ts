@@ -17,6 +17,7 @@ import type { ContainerState, Runtime } from './runtime/port.ts';
 import type { Savable, StateSaver } from './host/state-saver.ts';
 import { heldBy, takeResources } from './task/generic-resources.ts';
 import type { GenericResources, HeldResources } from './task/generic-resources.ts';
+import { isOverdue, reportedStatus } from './task/local-restart.ts';
 import { TaskLease } from './task/task-lease.ts';
 import type { TaskGuard } from './runtime/task-guard.ts';
 import { TaskController } from './task/task-controller.ts';
@@ -53,7 +54,9 @@ export interface ReconcilerOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** `status.state` is never lower than in the previous call. */
+  /** `driveAll` is called when it changes from Infinity. */
+  readonly aloneAtMs: TaskHost['aloneAtMs'];
+  /** `status`: as the managers get it. */
   readonly onStatus: (taskId: string, status: TaskStatus, isAwaited: boolean) => void;
   readonly isReported: TaskHost['isReported'];
   readonly onForgotten: (taskId: string) => void;
@@ -303,7 +306,15 @@ export class Reconciler {
       durationBuckets,
       ['step'],
     );
+    const restarts = metrics.counter(
+      'tessera_agent_local_restarts_total',
+      'Restarts of tasks by this node while it had no managers.',
+    );
     return {
+      aloneAtMs: this.#options.aloneAtMs,
+      hasOverdueTask: (serviceId) =>
+        this.#tasks.values().some(({ view }) => view.task.serviceId === serviceId && isOverdue(view)),
+      restarted: () => restarts.inc(),
       runtime,
       networks,
       files,
@@ -346,12 +357,13 @@ export class Reconciler {
   #statusChanged(taskId: string, status: TaskStatus): void {
     // States below RUNNING are derived again from the host after a restart.
     const isChecked = status.containers.some(({ health }) => health !== undefined);
-    if (status.state >= TaskState.RUNNING || isChecked) this.#saver?.saveSoon();
+    const isRestarted = status.localRestarts !== undefined;
+    if (status.state >= TaskState.RUNNING || isChecked || isRestarted) this.#saver?.saveSoon();
     const desired = this.#tasks.get(taskId)?.view.task.desiredState ?? TaskState.RUNNING;
     const isAwaited =
       status.state >= TaskState.RUNNING ||
       (status.state === TaskState.READY && desired <= TaskState.READY);
-    this.#options.onStatus(taskId, status, isAwaited);
+    this.#options.onStatus(taskId, reportedStatus(status), isAwaited || isRestarted);
   }
 
   #forget(taskId: string): void {

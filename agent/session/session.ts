@@ -28,6 +28,8 @@ const silentPeriodsMax = 2.5;
 const silenceMinMs: Ms = 1_500;
 /** Longer than an election plus a few redirects. */
 const cutOffAfterMs: Ms = 10_000;
+/** Time without a session after which the node acts on its own. Longer than an election usually takes. */
+const aloneAfterMs: Ms = 5_000;
 const heartbeatJitter = 0.1;
 /** Maximum number of numbered heartbeats whose send times are kept. */
 const heartbeatsMax = 64;
@@ -57,6 +59,8 @@ export interface SessionOptions {
   readonly onLease?: (sentAtMs: Ms) => void;
   /** A new session is open: state of earlier ones is obsolete. */
   readonly onOpen: () => void;
+  /** A period without a session begins: see `aloneAtMs`. */
+  readonly onWithout?: () => void;
 }
 
 /** The reason that the managers are given when this agent ends a session. */
@@ -119,10 +123,20 @@ export class Session {
     return this.isUp || this.#isStopped || withoutMs < cutOffAfterMs ? '' : this.#lastError;
   }
 
+  /**
+   * From this monotonic time on the node has to do without managers. Infinity while it has a session, and if they reject it:
+   * then its tasks have been replaced.
+   */
+  get aloneAtMs(): Ms {
+    const isWithout = !this.isUp && !this.#isStopped && this.#refusal === '';
+    return isWithout ? this.#withoutSinceMs + aloneAfterMs : Infinity;
+  }
+
   start(): void {
     this.#isStopped = false;
     this.#withoutSinceMs = this.#options.clock.monotonic();
     this.#connect();
+    this.#options.onWithout?.();
   }
 
   stop(reason: SessionEndReason = 'stop'): void {
@@ -292,6 +306,7 @@ export class Session {
     if (isElsewhere(error)) this.#options.log.debug('trying another manager', fields);
     else this.#options.log.info('session lost', fields);
     this.#retry(error);
+    if (open.hasInfo) this.#options.onWithout?.();
   }
 
   #retry(error: unknown): void {

@@ -14,6 +14,7 @@ import { startAttemptOf, startAttemptsMax, stopPolicy, stopPolicyOf } from './co
 import type { StopPolicy } from './container-labels.ts';
 import { volumeNeeds } from './container-plan.ts';
 import { postStart, preStop } from './hooks.ts';
+import { restartStep } from './local-restart.ts';
 import { isRunning, needsStopSignal, runningText, setPorts } from './port-steps.ts';
 import { waitForConnections, waitForListeners, waitForRules } from './port-steps.ts';
 import { exitText, withState } from './status.ts';
@@ -23,6 +24,7 @@ import { containersOf, isFinal, goalOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 
 const idle: Step = { kind: 'idle' };
+const overduePauseMs = 100;
 
 /** `nowMs` is monotonic. */
 export function nextStep(view: TaskView, nowMs: number): Step {
@@ -69,6 +71,7 @@ function prepareStep(view: TaskView, nowMs: number): Step {
   if (view.status.state < TaskState.READY)
     return { kind: 'status', status: withState(view, TaskState.READY, 'prepared') };
   if (goalOf(view.task) === 'prepare') return idle;
+  if (view.hasOverduePeer) return { kind: 'wait', untilMs: nowMs + overduePauseMs };
   return { kind: 'status', status: withState(view, TaskState.STARTING, 'starting') };
 }
 
@@ -290,7 +293,7 @@ function releaseStep(view: TaskView, nowMs: number): Step {
   const stopping = stopContainers(view, nowMs);
   if (stopping !== undefined) return stopping;
   if (!view.isStatusSaved) return { kind: 'save' };
-  return nextRelease(view) ?? idle;
+  return nextRelease(view) ?? restartStep(view, nowMs) ?? idle;
 }
 
 function dropStep(view: TaskView, nowMs: number): Step {

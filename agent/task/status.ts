@@ -24,6 +24,7 @@ export function withState(
     address: view.network?.address ?? view.status.address,
     ports: view.network?.ports ?? view.status.ports,
     runningAtMs: view.status.runningAtMs,
+    localRestarts: view.status.localRestarts,
   });
 }
 
@@ -32,7 +33,11 @@ export function isNews(known: TaskStatus | undefined, own: TaskStatus): boolean 
   if (known === undefined || own.state !== known.state) return own.state > (known?.state ?? 0);
   const checks = ({ containers }: TaskStatus): string =>
     JSON.stringify(containers.map(({ health, readiness }) => [health?.state, readiness?.state]));
-  return own.error !== known.error || checks(own) !== checks(known);
+  const restarts = ({ localRestarts }: TaskStatus): string =>
+    `${localRestarts?.count} ${localRestarts?.isStarting}`;
+  return (
+    own.error !== known.error || checks(own) !== checks(known) || restarts(own) !== restarts(known)
+  );
 }
 
 /** From the runtime; for a container that no longer exists, the last known status. */

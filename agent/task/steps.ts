@@ -39,6 +39,10 @@ export type Step =
   | { readonly kind: 'wait'; readonly untilMs: number }
   /** The task has a new status. Its state is never lower than the current one. */
   | { readonly kind: 'status'; readonly status: TaskStatus }
+  /** The task has ended and the node has no managers: it begins again, with this status. */
+  | { readonly kind: 'restart'; readonly status: TaskStatus }
+  /** The same, but only the managers may restart it. `message`: why. */
+  | { readonly kind: 'leave'; readonly message: string }
   /** Nothing of the task is left on this host. */
   | { readonly kind: 'forget' };
 

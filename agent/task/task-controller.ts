@@ -33,7 +33,7 @@ interface Failures {
  */
 export class TaskController {
   readonly #host: TaskHost;
-  readonly #record: TaskRecord;
+  #record: TaskRecord;
   readonly #health: HealthMonitor;
   readonly #readiness: HealthMonitor;
   #running: { readonly step: HostStep; readonly controller: AbortController } | undefined;
@@ -43,6 +43,8 @@ export class TaskController {
   #idle: PromiseWithResolvers<void> | undefined;
   /** Counts step starts and completions: a container list requested before the last change is stale. */
   #changes = 0;
+  /** When the task last became RUNNING, or this agent found it so; monotonic. */
+  #runningAtMs: Ms | undefined;
 
   constructor(task: Task, host: TaskHost) {
     this.#host = host;
@@ -73,7 +75,10 @@ export class TaskController {
 
   /** The task was loaded from disk, with its status. */
   restored(): void {
-    this.#record.savedStatus = this.#record.status;
+    const record = this.#record;
+    record.savedStatus = record.status;
+    record.endedAtMs = this.#host.clock.monotonic();
+    if (record.status.state === TaskState.RUNNING) this.#runningAtMs = record.endedAtMs;
   }
 
   saved(status: TaskStatus): void {
@@ -135,6 +140,14 @@ export class TaskController {
         case 'status':
           this.#setStatus(step.status);
           continue;
+        case 'restart':
+          this.#restart(step.status);
+          continue;
+        case 'leave':
+          this.#host.log.warn('task stays down', { taskId: this.#record.task.id, reason: step.message });
+          this.#record.status = { ...this.#record.status, message: step.message };
+          this.#host.statusChanged(this.#record.task.id, this.#record.status);
+          continue;
         case 'forget':
           this.#isClosed = true;
           this.#stopChecks();
@@ -160,6 +173,18 @@ export class TaskController {
     this.#idle = Promise.withResolvers<void>();
     this.#running.controller.abort(new ClusterError('CANCELLED', 'the agent is stopping'));
     await this.#idle.promise;
+  }
+
+  /** Nothing of the earlier run is left on the host, so nothing of its record applies. */
+  #restart(status: TaskStatus): void {
+    const { task } = this.#record;
+    const { count, lastReason: reason } = status.localRestarts ?? {};
+    this.#host.log.warn('restarting a task without managers', { taskId: task.id, count, reason });
+    this.#record = new TaskRecord({ ...task, status }, this.#host);
+    this.#failures = undefined;
+    this.#runningAtMs = undefined;
+    this.#host.restarted();
+    this.#setStatus(status);
   }
 
   #watchHealth(): void {
@@ -271,14 +296,22 @@ export class TaskController {
   /** The managers know a later state than this agent: its disk was lost, or they gave up on the task. */
   #adoptStatus(known: TaskStatus): void {
     const record = this.#record;
-    if (isFinal(known.state)) this.#setStatus(known);
-    else record.adoptStatus(known);
+    const { localRestarts } = record.status;
+    if (isFinal(known.state)) this.#setStatus(localRestarts ? { ...known, localRestarts } : known);
+    // After a restart by this node, what they know is about an earlier run.
+    else if (localRestarts === undefined) record.adoptStatus(known);
   }
 
   #setStatus(status: TaskStatus): void {
     const changedAtMs = this.#host.clock.now();
     const isNewlyRunning = status.state === TaskState.RUNNING && status.runningAtMs === 0;
     const runningAtMs = isNewlyRunning ? changedAtMs : status.runningAtMs;
+    const nowMs = this.#host.clock.monotonic();
+    if (status.state === TaskState.RUNNING) this.#runningAtMs ??= nowMs;
+    if (isFinal(status.state)) {
+      this.#record.endedAtMs = nowMs;
+      this.#record.ranMs = nowMs - (this.#runningAtMs ?? nowMs);
+    }
     this.#record.status = { ...status, changedAtMs, runningAtMs };
     this.#host.statusChanged(this.#record.task.id, this.#record.status);
   }

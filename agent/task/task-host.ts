@@ -29,7 +29,13 @@ export interface TaskHost extends HealthHost {
   save(): Promise<void>;
   /** The managers have stored the task's latest status. */
   isReported(taskId: string): boolean;
-  /** `status.state` is never lower than in the previous call. */
+  /** See `TaskView`. */
+  aloneAtMs(): Ms;
+  /** A task of this service still runs here, although the managers consider it finished. */
+  hasOverdueTask(serviceId: string): boolean;
+  /** The node has restarted a task itself. */
+  restarted(): void;
+  /** `status.state` is lower than in the previous call only after such a restart. */
   statusChanged(taskId: string, status: TaskStatus): void;
   /** Allocates this host's named resources to the task. LIMIT_EXCEEDED when too few are free. */
   takeResources(task: Task): HeldResources;

@@ -28,7 +28,7 @@ export interface TaskView {
   readonly resolvedTask: Task;
   /** The managers removed the task: it is cleaned up, then the view itself is removed. */
   readonly isDropped: boolean;
-  /** The latest status; its state only goes up. */
+  /** The latest status; its state only goes up, unless the node restarts the task. */
   readonly status: TaskStatus;
   /** `status` is on this host's disk. */
   readonly isStatusSaved: boolean;
@@ -72,6 +72,14 @@ export interface TaskView {
   readonly leasedUntilMs: number;
   /** False for an at-most-one task until a manager has confirmed it. */
   readonly mayStart: boolean;
+  /** From this monotonic time on the node acts without managers; Infinity while it has a session. */
+  readonly aloneAtMs: number;
+  /** When the task finished, monotonic; if that was before the agent started, when the agent did. */
+  readonly endedAtMs: number;
+  /** How long it had been RUNNING by then, since its latest start. */
+  readonly ranMs: number;
+  /** Another task of its service still runs here, although the managers consider it finished. */
+  readonly hasOverduePeer: boolean;
   /** The latest port check. */
   readonly portCheck: PortCheck | undefined;
   /** The task's logs and files have been removed. */
@@ -80,7 +88,7 @@ export interface TaskView {
 
 type NetworkFacts = Pick<
   TaskHost,
-  'targetsOf' | 'areNetworksSettled' | 'isRouted' | 'isolationErrorOf' | 'lease'
+  'targetsOf' | 'areNetworksSettled' | 'isRouted' | 'isolationErrorOf' | 'lease' | 'aloneAtMs' | 'hasOverdueTask'
 >;
 
 export class TaskRecord implements TaskView {
@@ -110,6 +118,8 @@ export class TaskRecord implements TaskView {
   readonly attempts = new Map<string, number>();
   portCheck: PortCheck | undefined;
   isCleaned = false;
+  endedAtMs = 0;
+  ranMs = 0;
   readonly #host: NetworkFacts;
 
   constructor(task: Task, host: NetworkFacts) {
@@ -156,6 +166,14 @@ export class TaskRecord implements TaskView {
 
   get mayStart(): boolean {
     return this.task.spec?.isAtMostOne !== true || this.#host.lease.isConfirmed;
+  }
+
+  get aloneAtMs(): number {
+    return this.#host.aloneAtMs();
+  }
+
+  get hasOverduePeer(): boolean {
+    return this.#host.hasOverdueTask(this.task.serviceId);
   }
 
   get isStatusSaved(): boolean {

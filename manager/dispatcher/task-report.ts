@@ -101,6 +101,11 @@ export function mergeReport(
     error: printable(report.error),
     containers: report.containers.map(withPrintableChecks),
     address: printable(report.address).slice(0, 64),
+    localRestarts: report.localRestarts && {
+      ...report.localRestarts,
+      firstReason: printable(report.localRestarts.firstReason),
+      lastReason: printable(report.localRestarts.lastReason),
+    },
   };
   const isSame =
     present !== undefined &&

@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '#lib';
 import type { Ms, Random } from '#lib';
-import { RestartCondition, TaskState } from '#proto';
+import { RestartCondition, stableAfterMs, TaskState } from '#proto';
 import type { Task } from '#proto';
 import { restartConfigOf } from '../tasks/service-config.ts';
 import type { RestartConfig } from '../tasks/service-config.ts';
@@ -12,10 +12,6 @@ import { changedAtMs, createdAtMs, isEndedByItself, stateOf } from '../tasks/tas
 
 /** Random share of a delay, so that tasks that failed together do not restart together. */
 const jitter = 0.1;
-/** A task that ran this long counts as stable, whatever its delay was. */
-const stableAlwaysMs: Ms = 10 * 60_000;
-/** Minimum run time that can count as stable. */
-export const stableAtLeastMs: Ms = 60_000;
 
 export type RestartDecision =
   /** No new task until the service changes. */
@@ -33,19 +29,12 @@ export function delayedUntilMs({ spec, runNotBeforeMs }: Task, nowMs: Ms): Ms {
   return runNotBeforeMs > nowMs + delayMaxMs * (1 + jitter) ? 0 : runNotBeforeMs;
 }
 
-/** The delay for this restart count, without jitter. */
-function fullDelayMs(config: RestartConfig, restartCount: number): Ms {
-  if (restartCount === 0) return 0;
-  return Math.min(config.delayMaxMs, config.delayMs * 2 ** Math.min(restartCount - 1, 30));
-}
-
 /** Whether the task ran long enough to reset the restart count. */
 function wasStable(task: Task, config: RestartConfig): boolean {
   // It started, but no health check has passed.
   if (!task.status?.runningAtMs) return false;
   const ranMs = changedAtMs(task) - ranSinceMs(task);
-  const enoughMs = Math.max(stableAtLeastMs, 2 * fullDelayMs(config, task.restartCount));
-  return ranMs >= Math.min(stableAlwaysMs, enoughMs);
+  return ranMs >= stableAfterMs(config, task.restartCount);
 }
 
 /**
@@ -64,10 +53,14 @@ export function restartDelayOf(config: RestartConfig, restartCount: number, rand
 /** Restart attempts of the same version within the window that ends with `last`. */
 function attemptCount(tasks: readonly Task[], last: Task, config: RestartConfig): number {
   const sinceMs = config.windowMs > 0 ? changedAtMs(last) - config.windowMs : -1;
-  return tasks.filter(
-    (task) =>
-      task.specVersion === last.specVersion && isEndedByItself(task) && changedAtMs(task) > sinceMs,
-  ).length;
+  const same = tasks.filter(({ specVersion }) => specVersion === last.specVersion);
+  const ended = same.filter((task) => isEndedByItself(task) && changedAtMs(task) > sinceMs);
+  const byNodes = same
+    .flatMap(({ status }) => status?.localRestarts ?? [])
+    .map(({ count, endedAtMs }) =>
+      config.windowMs > 0 ? endedAtMs.filter((atMs) => atMs > sinceMs).length : count,
+    );
+  return byNodes.reduce((sum, count) => sum + count, ended.length);
 }
 
 /** Whether a task that ended on its own gets no successor. `tasks`: all tasks of its slot. */

@@ -81,6 +81,7 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'NodeDescription.upgradeMethod',
   'StackDeployment.removesFailed',
   'StackRevision.keepsLeft',
+  'TaskStatus.localRestarts',
 ]);
 
 /** Not checked: copies of specs that were checked when the user set them. */

@@ -3,38 +3,14 @@ import type { Ms } from '#lib';
 import {
   FailureAction,
   PublishMode,
-  RestartCondition,
   StartOrder,
   UpdateOrder,
   VolumeLossAction,
 } from '#proto';
 import type { PortConfig, Service, TaskSpec, Toleration, UpdateConfig } from '#proto';
 
-export interface RestartConfig {
-  readonly condition: RestartCondition;
-  readonly delayMs: Ms;
-  readonly delayMaxMs: Ms;
-  /** 0 = unlimited. */
-  readonly attemptsMax: number;
-  /** 0 = since the service's last update. */
-  readonly windowMs: Ms;
-}
-
-/** Defaults of the first and the longest restart delay. */
-const restartDelayMs: Ms = 1_000;
-const restartDelayMaxMs: Ms = 60_000;
-
-export function restartConfigOf(spec: TaskSpec | undefined): RestartConfig {
-  const policy = spec?.restart;
-  const delayMs = policy?.delayMs ?? restartDelayMs;
-  return {
-    condition: policy?.condition ?? RestartCondition.ANY,
-    delayMs,
-    delayMaxMs: Math.max(delayMs, policy?.delayMaxMs ?? restartDelayMaxMs),
-    attemptsMax: policy?.attemptsMax ?? 0,
-    windowMs: policy?.windowMs ?? 0,
-  };
-}
+export { restartConfigOf } from '#proto';
+export type { RestartConfig } from '#proto';
 
 /** Default monitoring time of an update: how long a new task must run to count as successful. */
 export const monitorMs: Ms = 5_000;

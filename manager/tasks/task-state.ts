@@ -36,8 +36,9 @@ export function isUnready({ status }: Task): boolean {
   return status?.containers.some(({ readiness }) => readiness?.state === UNHEALTHY) === true;
 }
 
-/** RUNNING, and neither unhealthy nor unready: it serves clients. */
+/** RUNNING, and neither unhealthy, unready nor being restarted by its node: it serves clients. */
 export function isRunning(task: Task): boolean {
+  if (task.status?.localRestarts?.isStarting === true) return false;
   return stateOf(task) === TaskState.RUNNING && !isUnhealthy(task) && !isUnready(task);
 }
 

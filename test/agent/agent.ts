@@ -86,12 +86,12 @@ test('containers keep running while no manager can be reached', async (t) => {
   await world.until('a session', () => world.agent.isConnected, 5_000);
 });
 
-test('an exit during an outage is reported after it', async (t) => {
+test('an exit during a short outage is reported after it', async (t) => {
   const world = await worldWith('t1');
   world.manager.isDown = true;
   world.manager.disconnect();
   world.runtime.exit('t1.main', 0);
-  await world.clock.advance(10_000);
+  await world.clock.advance(2_000);
   t.is(world.manager.statuses.get('t1')?.state, RUNNING);
   world.manager.isDown = false;
   await world.reaches('t1', COMPLETE, 5_000);

@@ -68,6 +68,11 @@ export class Nemesis {
       for (const other of hosts) if (other !== host) network.cut(host.id, other.id);
       const isKilled = random.below(3) === 0;
       if (isKilled) host.kill();
+      // The host restarts some of these itself, while the managers replace all of them.
+      clock.after(9_000, () => {
+        for (const { id } of host.runtime.peek().filter((_, at) => at % 2 === 1))
+          host.runtime.exit(id, 1);
+      });
       await clock.wait(10_000 + random.below(70_000));
       if (isKilled) host.boot();
       network.heal();

@@ -201,6 +201,7 @@ export class SimulatedRuntime implements Runtime {
     const container = this.#containers.get(id);
     if (container?.phase === 'running') this.#exit(id, container, 137);
     this.#containers.delete(id);
+    this.#missed = this.#missed.filter((state) => state.id !== id);
   }
 
   async list(signal: AbortSignal): Promise<readonly ContainerState[]> {

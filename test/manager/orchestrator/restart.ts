@@ -2,8 +2,10 @@ import test from 'ava';
 import fc from 'fast-check';
 import { seededRandom } from '#lib';
 import { Meta, RestartCondition, RestartPolicy, TaskSpec, TaskState, TaskStatus } from '#proto';
+import { LocalRestarts } from '#proto';
 import type { Task } from '#proto';
-import { decideRestart, restartDelayOf, stableAtLeastMs } from '#manager/orchestrator/restart';
+import { decideRestart, restartDelayOf } from '#manager/orchestrator/restart';
+import { stableAtLeastMs } from '#proto/restart-policy';
 import { restartConfigOf } from '#manager/tasks/service-config';
 import { aTask } from '#test/_support/objects';
 import { aServiceOf, OrchestrationWorld } from '#test/_support/orchestration';
@@ -69,6 +71,17 @@ for (const [condition, state, expected] of conditions) {
     t.is(decision.kind === 'restart', expected);
   });
 }
+
+test('restarts by a node without managers count as attempts', (t) => {
+  const ended = past({ state: FAILED });
+  const localRestarts = LocalRestarts.create({ count: 2, endedAtMs: [1e6 - 9_000, 1e6 - 1_000] });
+  const last = { ...ended, status: TaskStatus.create({ ...ended.status, localRestarts }) };
+  const decide = (policy: Partial<RestartPolicy>): string =>
+    decideRestart([last], last, config(policy), random).kind;
+  t.is(decide({ attemptsMax: 2 }), 'leave');
+  t.is(decide({ attemptsMax: 3 }), 'restart');
+  t.is(decide({ attemptsMax: 2, windowMs: 5_000 }), 'restart');
+});
 
 const delays: readonly (readonly [string, Past, number, number])[] = [
   ['the first failure', { state: FAILED }, 1_000, 1],

@@ -1,0 +1,168 @@
+/** A node without managers restarts its own tasks, and routes connections only to tasks that are alive. */
+import test from 'ava';
+import { ClusterError } from '#lib';
+import * as wire from '#proto';
+import { MountKind, RestartCondition, TaskState } from '#proto';
+import type { ContainerSpec, RestartPolicy, Task, TaskSpec } from '#proto';
+import { AgentWorld, assigned } from '#test/_support/agent-world';
+
+const { RUNNING, FAILED, COMPLETE } = TaskState;
+
+function specOf(init: Partial<TaskSpec> = {}, main: Partial<ContainerSpec> = {}): TaskSpec {
+  const containers = [wire.ContainerSpec.create({ image: 'web:1', ...main })];
+  return wire.TaskSpec.create({ containers, ...init });
+}
+const withPolicy = (id: string, policy: Partial<RestartPolicy>): Task =>
+  assigned(id, { spec: specOf({ restart: wire.RestartPolicy.create(policy) }) });
+
+async function running(tasks: readonly Task[], world = new AgentWorld()): Promise<AgentWorld> {
+  await world.begin();
+  world.manager.assign(tasks);
+  for (const { id } of tasks) await world.reaches(id, RUNNING);
+  await world.clock.advance(3_000);
+  return world;
+}
+
+async function loseManagers(world: AgentWorld, forMs = 6_000): Promise<void> {
+  world.manager.isDown = true;
+  world.manager.disconnect();
+  await world.clock.advance(forMs);
+}
+
+async function regainManagers(world: AgentWorld): Promise<void> {
+  world.manager.isDown = false;
+  await world.until('a session', () => world.agent.isConnected);
+  await world.clock.advance(1_000);
+}
+
+const runs = (world: AgentWorld, id: string): boolean => world.container(id)?.phase === 'running';
+
+/** The whole seconds until the container runs again; undefined if it does not within two minutes. */
+async function crash(world: AgentWorld, id: string, exitCode = 1): Promise<number | undefined> {
+  world.runtime.exit(`${id}.main`, exitCode);
+  for (let seconds = 0; seconds < 120; seconds++) {
+    await world.clock.advance(seconds === 0 ? 500 : 1_000);
+    if (runs(world, id)) return seconds;
+  }
+  return undefined;
+}
+
+test('a crashed task restarts with back-off, and runs on when the managers return', async (t) => {
+  const world = await running([assigned('t')]);
+  await loseManagers(world);
+  const delays = [await crash(world, 't', 3), await crash(world, 't'), await crash(world, 't')];
+  t.deepEqual(delays, [1, 2, 4]);
+  await world.clock.advance(61_000);
+  t.is(await crash(world, 't', 0), 1, 'after a stable run');
+  const { pid } = world.container('t') ?? {};
+  await regainManagers(world);
+  t.is(world.container('t')?.pid, pid);
+  t.false(world.manager.states.get('t')?.includes(FAILED));
+  t.like(world.manager.statuses.get('t'), {
+    state: RUNNING,
+    localRestarts: { count: 4, firstReason: 'non-zero exit (3)', lastReason: 'exited with code 0' },
+  });
+  const lines = world.runtime.logs('t.main', wire.LogOptions.create(), new AbortController().signal);
+  const read = Array.fromAsync(lines, ({ line }) => Buffer.from(line).toString());
+  await world.clock.advance(100);
+  t.true((await read).includes('exited 3'));
+  t.is(await crash(world, 't'), undefined, 'the managers decide again');
+});
+
+test('the condition, the attempts and their window apply', async (t) => {
+  const world = await running([
+    withPolicy('never', { condition: RestartCondition.NONE }),
+    withPolicy('failure', { condition: RestartCondition.ON_FAILURE }),
+    { ...withPolicy('twice', { attemptsMax: 2 }), restartCount: 1 },
+    withPolicy('window', { attemptsMax: 1, windowMs: 30_000 }),
+  ]);
+  await loseManagers(world);
+  t.is(await crash(world, 'twice'), 2);
+  t.is(await crash(world, 'twice'), undefined);
+  t.is(await crash(world, 'never'), undefined);
+  t.is(await crash(world, 'failure'), 1);
+  t.is(await crash(world, 'failure', 0), undefined);
+  t.is(await crash(world, 'window'), 1);
+  await world.clock.advance(31_000);
+  t.is(await crash(world, 'window'), 2);
+  t.is(await crash(world, 'window'), undefined);
+  await regainManagers(world);
+  t.like(world.manager.statuses.get('twice'), { state: FAILED, localRestarts: { count: 1 } });
+});
+
+test('jobs, tasks with --at-most-one and writers of cluster volumes are left to the managers', async (t) => {
+  const mounting = (id: string, isReadOnly: boolean): Task => {
+    const mount = { kind: MountKind.CLUSTER, source: id, target: '/data', isReadOnly };
+    return assigned(id, {
+      spec: specOf({}, { mounts: [wire.Mount.create(mount)] }),
+      volumes: [wire.TaskVolume.create({ name: id, volumeId: id, epoch: 1, isNew: true })],
+    });
+  };
+  const world = await running([
+    assigned('one', { spec: specOf({ isAtMostOne: true }) }),
+    assigned('job', { desiredState: COMPLETE }),
+    mounting('writer', false),
+    mounting('reader', true),
+  ]);
+  await loseManagers(world);
+  for (const id of ['one', 'job', 'writer']) t.is(await crash(world, id), undefined, id);
+  t.is(await crash(world, 'reader'), 1);
+  await regainManagers(world);
+  t.regex(world.manager.statuses.get('one')?.message ?? '', /not restarted.*--at-most-one/);
+  t.regex(world.manager.statuses.get('writer')?.message ?? '', /not restarted.*cluster volume/);
+});
+
+test('restarts continue after a restart of the agent and of the host, and are counted on', async (t) => {
+  const world = await running([withPolicy('t', { attemptsMax: 3 })]);
+  await loseManagers(world);
+  await crash(world, 't');
+  for (const isRebooted of [false, true]) {
+    await world.clock.advance(1_000);
+    world.agent.abandon();
+    if (isRebooted) world.runtime.reboot();
+    else world.runtime.exit('t.main', 1);
+    world.restart();
+    await world.until('it runs again', () => runs(world, 't'));
+  }
+  t.is(await crash(world, 't'), undefined);
+});
+
+test('a short loss of the session, or a rejection by the managers, restarts nothing', async (t) => {
+  const world = await running([assigned('early'), assigned('removed')]);
+  await loseManagers(world, 0);
+  world.runtime.exit('early.main', 1);
+  await world.clock.advance(2_000);
+  await regainManagers(world);
+  t.like(world.manager.statuses.get('early'), { state: FAILED, localRestarts: undefined });
+  world.manager.openError = new ClusterError('PERMISSION_DENIED', 'this node was removed');
+  await loseManagers(world);
+  t.is(await crash(world, 'removed'), undefined);
+});
+
+test('a task that is starting again when the managers return is kept, and serves once it is healthy', async (t) => {
+  const command = wire.HealthCommand.create({ args: ['check'] });
+  const health = wire.HealthCheck.create({ test: { kind: 'command', command } });
+  const world = await running([assigned('t', { spec: specOf({}, { health }) })]);
+  await loseManagers(world);
+  world.runtime.execOf = () => ({ exitCode: 1 });
+  await crash(world, 't');
+  const { pid } = world.container('t') ?? {};
+  await regainManagers(world);
+  t.like(world.manager.statuses.get('t'), { state: RUNNING, localRestarts: { isStarting: true } });
+  world.runtime.execOf = () => ({});
+  await world.clock.advance(30_000);
+  t.like(world.manager.statuses.get('t'), { state: RUNNING, localRestarts: { isStarting: false } });
+  t.is(world.container('t')?.pid, pid);
+});
+
+test('if the managers had stored the failure, the next task starts only after the restarted one has stopped', async (t) => {
+  const world = await running([assigned('old', {}, ['SIM_STOP_AFTER_MS=4000'])]);
+  world.runtime.exit('old.main', 1);
+  await world.reaches('old', FAILED);
+  await loseManagers(world);
+  t.true(runs(world, 'old'));
+  world.manager.assign([assigned('next')]);
+  world.manager.isDown = false;
+  await world.until('the next task', () => runs(world, 'next'));
+  t.false(runs(world, 'old'));
+});
