@@ -4,6 +4,7 @@ import type { OpenObject } from './object-store/object-store.ts';
 import type { OpenNetworkProbe } from './health/probes.ts';
 import type { HostFiles } from './host/host-files.ts';
 import type { Upgrader } from './host/upgrade/upgrader.ts';
+import type { PeerLink } from './network/live-tasks/peer-link.ts';
 import type { NetworkConsumer } from './network/view/consumer.ts';
 import type { TaskNetworks } from './runtime/network-port.ts';
 import type { Runtime } from './runtime/port.ts';
@@ -26,6 +27,8 @@ export interface AgentOptions {
   readonly openNetworkProbe?: OpenNetworkProbe;
   /** Notified of network changes in this order. */
   readonly networkConsumers: readonly NetworkConsumer[];
+  /** For checks of other nodes' tasks while there are no managers; omitted on a simulated host. */
+  readonly peerLink?: PeerLink;
   /** False on a host without IPv6: its networks are IPv4-only. Default true. */
   readonly hasIpv6?: boolean;
   /** The node does not join a network that contains one of these addresses. Default: none. */

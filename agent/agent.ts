@@ -6,6 +6,7 @@ import type { AgentOptions } from './agent-options.ts';
 import { AssignmentOrder } from './session/assignments.ts';
 import { ImageReporter } from './session/image-reporter.ts';
 import { isolationProblem } from './host/problems/rejected-tables.ts';
+import { liveTasksOf } from './network/live-tasks/corrections.ts';
 import { NetworkFollower } from './network/view/network-follower.ts';
 import { Payloads } from './payloads.ts';
 import { Reconciler } from './reconciler.ts';
@@ -70,6 +71,8 @@ export class Agent {
     this.#networks = new NetworkFollower({
       ...options,
       consumers: options.networkConsumers,
+      ownTasks: () => liveTasksOf(options.nodeId, this.tasks()),
+      aloneAtMs: () => this.#session.aloneAtMs,
       onApplied: (sequence) => this.#networksApplied(sequence),
       onSettled: () => this.#reconciler.driveAll(),
     });
@@ -82,7 +85,10 @@ export class Agent {
       isolationProblem: () => isolationProblem(this.#description.problems),
       random: random.fork('reconciler'),
       aloneAtMs: () => this.#session.aloneAtMs,
-      onStatus: (taskId, status, isAwaited) => this.#statuses.report(taskId, status, isAwaited),
+      onStatus: (taskId, status, isAwaited) => {
+        this.#statuses.report(taskId, status, isAwaited);
+        this.#networks.checks.ownTaskChanged();
+      },
       isReported: (taskId) => !this.#statuses.isWaiting(taskId),
       onForgotten: (taskId) => this.#statuses.drop(taskId),
     });
@@ -126,7 +132,10 @@ export class Agent {
       describe: () => this.#description,
       onInfo: (info) => options.onSession(info),
       onOpen: () => this.#sessionOpened(),
-      onWithout: () => this.#reconciler.driveAll(),
+      onWithout: () => {
+        this.#reconciler.driveAll();
+        this.#networks.checks.withoutSession();
+      },
       onAssignments: (assignments) => this.#takeAssignments(assignments),
       onNetworks: (changes) => this.#takeNetworks(changes),
       onAccepted: (sequence) => this.#statuses.accepted(sequence),

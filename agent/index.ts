@@ -46,6 +46,8 @@ export { packageHost } from './host/upgrade/package-host-io.ts';
 export { proxyError, proxyFromEnvironment } from './images/proxy.ts';
 export type { ProxySettings } from './images/proxy.ts';
 export { ManagerAddresses } from './session/manager-addresses.ts';
+export { tcpPeerLink } from './network/live-tasks/peer-link-io.ts';
+export type { PeerLink } from './network/live-tasks/peer-link.ts';
 export type { NetworkConsumer } from './network/view/consumer.ts';
 export type { Change, NetworkView, ViewChanges } from './network/view/view.ts';
 export type { NetworkAttachment, NetworkRequest, TaskNetworks } from './runtime/network-port.ts';

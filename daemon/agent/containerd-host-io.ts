@@ -6,6 +6,7 @@ import {
   openS3Object,
   packageHost,
   taskGuard,
+  tcpPeerLink,
   Upgrader,
 } from '#agent';
 import { messageOf, version } from '#lib';
@@ -144,6 +145,7 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
       // The order matters: tunnels before bridges, and bridges before the name server, which listens on their addresses.
       networkConsumers: [wireGuard, overlay, loadBalancer, names, doctor, firewalls],
       networkDiagnostics: doctor,
+      peerLink: tcpPeerLink(basics),
       openNetworkProbe,
       taskGuard: taskGuard(join(options.runDirectory, 'leases'), options.containerdSocket),
       // Read once: a change needs a restart of the daemon.

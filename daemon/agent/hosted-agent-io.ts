@@ -9,6 +9,7 @@ import type {
   NetworkDiagnostics,
   OpenNetworkProbe,
   OpenObject,
+  PeerLink,
   TaskGuard,
   Runtime,
   RuntimeInfo,
@@ -36,6 +37,8 @@ export interface AgentHost {
   readonly networks: TaskNetworks;
   /** Notified of changes to the node's networks, in this order. */
   readonly networkConsumers: readonly NetworkConsumer[];
+  /** Undefined on a simulated host. */
+  readonly peerLink?: PeerLink;
   /** False on a host without IPv6; default true. */
   readonly hasIpv6?: boolean;
   /** Addresses of the host itself. Default: none. */

@@ -18902,6 +18902,7 @@ export interface TaskStatus {
   readonly address: string;
   readonly ports: readonly PortConfig[];
   readonly runningAtMs: number;
+  readonly localRestarts?: LocalRestarts | undefined;
 }
 export const TaskStatus: MessageCodec<TaskStatus> = {
   typeName: 'tessera.v1.TaskStatus',
@@ -18914,6 +18915,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     { name: 'address', number: 6, type: 'string', shape: 'one' },
     { name: 'ports', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => PortConfig as MessageCodec<never> },
     { name: 'runningAtMs', number: 8, type: 'uint64', shape: 'one' },
+    { name: 'localRestarts', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => LocalRestarts as MessageCodec<never> },
   ],
   create(init) {
     return { state: 0, changedAtMs: 0, message: '', error: '', containers: [], address: '', ports: [], runningAtMs: 0, ...init };
@@ -18927,6 +18929,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     if (m.address !== '') w.uint32(50).string(m.address);
     for (const v of m.ports) PortConfig.write(v, w.uint32(58).fork()).ldelim();
     if (m.runningAtMs !== 0) w.uint32(64).uint64(safe(m.runningAtMs, 'runningAtMs'));
+    if (m.localRestarts !== undefined) LocalRestarts.write(m.localRestarts, w.uint32(242).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -18963,6 +18966,9 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
         case 8:
           m.runningAtMs = toSafe(r.uint64(), 'runningAtMs');
           break;
+        case 30:
+          m.localRestarts = LocalRestarts.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -18972,6 +18978,83 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return TaskStatus.read(r, r.len);
+  },
+};
+
+export interface LocalRestarts {
+  readonly count: number;
+  readonly firstReason: string;
+  readonly lastReason: string;
+  readonly endedAtMs: readonly number[];
+  readonly streak: number;
+  readonly isStarting: boolean;
+}
+export const LocalRestarts: MessageCodec<LocalRestarts> = {
+  typeName: 'tessera.v1.LocalRestarts',
+  fields: [
+    { name: 'count', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'firstReason', number: 2, type: 'string', shape: 'one' },
+    { name: 'lastReason', number: 3, type: 'string', shape: 'one' },
+    { name: 'endedAtMs', number: 4, type: 'uint64', shape: 'list' },
+    { name: 'streak', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'isStarting', number: 6, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { count: 0, firstReason: '', lastReason: '', endedAtMs: [], streak: 0, isStarting: false, ...init };
+  },
+  write(m, w) {
+    if (m.count !== 0) w.uint32(8).uint32(m.count);
+    if (m.firstReason !== '') w.uint32(18).string(m.firstReason);
+    if (m.lastReason !== '') w.uint32(26).string(m.lastReason);
+    if (m.endedAtMs.length > 0) {
+      w.uint32(34).fork();
+      for (const v of m.endedAtMs) w.uint64(safe(v, 'endedAtMs'));
+      w.ldelim();
+    }
+    if (m.streak !== 0) w.uint32(40).uint32(m.streak);
+    if (m.isStarting !== false) w.uint32(48).bool(m.isStarting);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LocalRestarts.write, m);
+  },
+  read(r, end) {
+    const m = LocalRestarts.create() as Mutable<LocalRestarts>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.count = r.uint32();
+          break;
+        case 2:
+          m.firstReason = r.string();
+          break;
+        case 3:
+          m.lastReason = r.string();
+          break;
+        case 4:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.endedAtMs.push(toSafe(r.uint64(), 'endedAtMs'));
+          } else m.endedAtMs.push(toSafe(r.uint64(), 'endedAtMs'));
+          break;
+        case 5:
+          m.streak = r.uint32();
+          break;
+        case 6:
+          m.isStarting = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LocalRestarts;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LocalRestarts.read(r, r.len);
   },
 };
 

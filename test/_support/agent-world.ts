@@ -15,6 +15,7 @@ import type {
   ManagerClient,
   NetworkConsumer,
   NetworkView,
+  PeerLink,
   SessionHandlers,
   SessionStream,
   ViewChanges,
@@ -251,6 +252,10 @@ export class GatedConsumer implements NetworkConsumer {
     return gate.promise;
   }
 
+  reroute(changes: ViewChanges): void {
+    this.changes.push(changes);
+  }
+
   /** Task ids of the endpoints in the view. */
   get taskIds(): readonly string[] {
     return [...(this.view?.endpoints.values() ?? [])].map(({ taskId }) => taskId);
@@ -289,6 +294,8 @@ export class AgentWorld {
   node = wire.NodeDescription.create({ hostname: 'host1' });
   readonly consumer = new GatedConsumer();
   readonly later = new SecondConsumer();
+  /** Tests replace its methods. */
+  readonly peerLink: PeerLink = { listen: () => undefined, ask: () => Promise.resolve('unknown') };
   readonly genericResources: GenericResources;
   agent: Agent;
   #agents = 0;
@@ -349,6 +356,7 @@ export class AgentWorld {
       runtime,
       networks,
       taskGuard: this.guard,
+      peerLink: this.peerLink,
       networkConsumers: [this.consumer, this.later],
       genericResources: this.genericResources,
       files,

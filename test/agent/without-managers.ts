@@ -3,7 +3,8 @@ import test from 'ava';
 import { ClusterError } from '#lib';
 import * as wire from '#proto';
 import { MountKind, RestartCondition, TaskState } from '#proto';
-import type { ContainerSpec, RestartPolicy, Task, TaskSpec } from '#proto';
+import type { ContainerSpec, Endpoint, RestartPolicy, Task, TaskSpec } from '#proto';
+import type { PeerLink } from '#agent';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 const { RUNNING, FAILED, COMPLETE } = TaskState;
@@ -165,4 +166,90 @@ test('if the managers had stored the failure, the next task starts only after th
   world.manager.isDown = false;
   await world.until('the next task', () => runs(world, 'next'));
   t.false(runs(world, 'old'));
+});
+
+type Answer = Awaited<ReturnType<PeerLink['ask']>>;
+const serves = (nodeId: string, ...servingIds: string[]): Answer =>
+  wire.LiveTasks.create({ nodeId, servingIds });
+
+/** Service web has the tasks w1 to w3 on node1 to node3; service db has d3 only. `answers`: by address. */
+async function networked(answers: Map<string, Answer>) {
+  const world = new AgentWorld();
+  const networkId = 'net';
+  const endpoints = ['w1', 'w2', 'w3', 'd3'].map((taskId) => {
+    const [serviceId = '', node] = taskId;
+    const states = { isServing: true, isStarted: true };
+    return wire.Endpoint.create({ networkId, taskId, serviceId, nodeId: `node${node}`, ...states });
+  });
+  const hosts = [1, 2, 3].map((at) => {
+    const addresses = wire.HostAddresses.create({ address: `10.0.0.${at}` });
+    return wire.NetworkHost.create({ networkId, nodeId: `node${at}`, addresses });
+  });
+  const networks = [wire.Network.create({ id: networkId })];
+  const full = { sequence: 1, isFull: true, networks, hosts, endpoints };
+  world.manager.networks = wire.NetworkChanges.create(full);
+  const asked: string[] = [];
+  world.peerLink.ask = (_from, to) => {
+    asked.push(to);
+    return Promise.resolve(answers.get(to) ?? 'unknown');
+  };
+  const listening: Parameters<PeerLink['listen']>[] = [];
+  world.peerLink.listen = (...call) => void listening.push(call);
+  await running([assigned('w1')], world);
+  return { world, asked, listening };
+}
+
+/** The tasks that get connections, from all changes that the consumer got. */
+function routed({ consumer }: AgentWorld): string {
+  const known = new Map<string, Endpoint | undefined>();
+  for (const { old, now } of consumer.changes.flatMap(({ endpoints }) => endpoints)) {
+    const taskId = (now ?? old)?.taskId ?? '';
+    if (JSON.stringify(known.get(taskId)) !== JSON.stringify(old))
+      throw new Error(`a change of ${taskId} does not follow from the one before`);
+    known.set(taskId, now);
+  }
+  return [...known.values()].flatMap((one) => (one?.isServing ? one.taskId : [])).join(' ');
+}
+
+test('connections avoid crashed tasks, here and on other nodes, until they run again', async (t) => {
+  const answers = new Map([['10.0.0.2', serves('node2', 'w2')]]);
+  const { world, asked, listening } = await networked(answers);
+  await world.clock.advance(60_000);
+  t.deepEqual(asked, [], 'no questions while there are managers');
+  await loseManagers(world);
+  t.is(routed(world), 'w1 w2 w3 d3', 'node3 has an older agent');
+  world.runtime.exit('w1.main', 1);
+  await world.clock.advance(100);
+  t.is(routed(world), 'w2 w3 d3');
+  answers.set('10.0.0.2', serves('node2'));
+  await world.clock.advance(2_000);
+  t.is(routed(world), 'w1 w3 d3');
+  answers.set('10.0.0.2', serves('node2', 'w2'));
+  await world.clock.advance(2_000);
+  t.is(routed(world), 'w1 w2 w3 d3');
+  const [addresses, answer] = listening.at(-1) ?? [];
+  t.deepEqual(addresses, new Set(['10.0.0.1']));
+  t.deepEqual(answer?.('10.0.0.3')?.servingIds, ['w1']);
+  t.is(answer?.('10.0.0.77'), undefined, 'a task gets no answer');
+  await regainManagers(world);
+  asked.length = 0;
+  await world.clock.advance(5_000);
+  t.deepEqual(asked, []);
+});
+
+test('the tasks of a silent node are avoided if there are others, until the managers know of it too', async (t) => {
+  for (const isNoticed of [true, false]) {
+    const { world, asked } = await networked(new Map([['10.0.0.3', 'silent']]));
+    await loseManagers(world);
+    t.is(routed(world), 'w1 w2 d3');
+    await regainManagers(world);
+    t.is(routed(world), 'w1 w2 d3');
+    const removal = { sequence: 2, removedEndpoints: ['net/w3', 'net/d3'] };
+    if (isNoticed) world.manager.sendNetworks(wire.NetworkChanges.create(removal));
+    await world.clock.advance(isNoticed ? 100 : 60_000);
+    asked.length = 0;
+    await world.clock.advance(5_000);
+    t.is(routed(world), isNoticed ? 'w1 w2' : 'w1 w2 w3 d3');
+    t.deepEqual(asked, []);
+  }
 });

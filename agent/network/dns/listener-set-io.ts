@@ -7,6 +7,8 @@ export interface ListenerSetOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  /** For logs; default: the name server. */
+  readonly what?: string;
   readonly port: number;
   readonly onMessage: OnMessage;
   /** Listening on an address has failed. */
@@ -80,14 +82,14 @@ export class ListenerSet {
 
   #retry(address: string, state: AddressState, error: unknown, attempt: number): void {
     if (state.isDropped) return;
-    const { clock, random, log, onFailure } = this.#options;
+    const { clock, random, log, onFailure, what = 'name server' } = this.#options;
     const isAbsent = hasErrno(error, 'EADDRNOTAVAIL');
     if (attempt === (isAbsent ? quietAttemptsMax : 1)) {
       onFailure();
       const reason = hasErrno(error, 'EADDRINUSE')
         ? 'the port is in use by another program on this host: configure it to listen on other addresses'
         : messageOf(error);
-      log.warn('name server cannot listen on an address yet', { address, reason });
+      log.warn(`${what} cannot listen on an address yet`, { address, reason });
     }
     const delayMs: Ms = backoffMs(retryMs, Math.min(attempt, 20), random);
     state.timer = clock.after(delayMs, () => void this.#open(address, state, attempt + 1));

@@ -109,6 +109,10 @@ export class NameServer implements NetworkConsumer {
     return Promise.resolve();
   }
 
+  reroute(changes: ViewChanges): void {
+    this.#table.apply(changes);
+  }
+
   /** Addresses it is listening on. */
   get listening(): readonly { readonly address: string; readonly port: number }[] {
     return this.#listeners.open;

@@ -150,6 +150,11 @@ export class LoadBalancer implements NetworkConsumer {
     await this.#flush();
   }
 
+  reroute(changes: ViewChanges): void {
+    this.#rules.apply(changes);
+    void this.#flush();
+  }
+
   /**
    * Publishes ports of a task on this node only (mode=host), replacing its previous ones; an empty list unpublishes them.
    * `addresses`: on the network that holds the task's default route.

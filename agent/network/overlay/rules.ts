@@ -3,6 +3,7 @@
  * are elements of its sets, so that adding or removing one does not change any rule. Pure.
  */
 import { admitsPlain } from '../fast-path/admission.ts';
+import { liveTasksPort } from '../live-tasks/peer-link.ts';
 import { encryptedVxlanPort, tunnelPrefix } from '../wireguard/tunnel-address.ts';
 
 export const tableName = 'inet tessera_overlay';
@@ -91,6 +92,8 @@ const chains: Readonly<Record<string, readonly string[]>> = {
     'ct state established,related accept',
     'ip daddr @resolvers meta l4proto { tcp, udp } th dport 53 accept',
     'ip6 daddr @resolvers6 meta l4proto { tcp, udp } th dport 53 accept',
+    // The agent answers other nodes only.
+    `meta nfproto ipv4 tcp dport ${liveTasksPort} accept`,
     'icmp type echo-request accept',
     'icmpv6 type { echo-request, nd-neighbor-solicit, nd-neighbor-advert } accept',
     'reject',

@@ -23,6 +23,11 @@ export interface NetworkConsumer {
     source?: ViewSource,
     before?: Promise<unknown>,
   ): Promise<void>;
+  /**
+   * For consumers that direct connections to tasks. While the node has no managers, its own checks change which tasks
+   * serve. These changes are part of those that `apply` gets, but not of the view.
+   */
+  reroute?(changes: ViewChanges): void;
   /** Called once before any other method, with a lookup for this node's tasks. */
   useTasks?(taskOf: (id: string) => Task | undefined): void;
 }

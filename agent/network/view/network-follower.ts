@@ -4,6 +4,8 @@ import { NetworkChanges, NetworkState } from '#proto';
 import { MessageOrder } from '../../session/message-order.ts';
 import { StateSaver } from '../../host/state-saver.ts';
 import type { AgentStorage } from '../../host/storage-port.ts';
+import { TaskChecks } from '../live-tasks/task-checks.ts';
+import type { TaskChecksOptions } from '../live-tasks/task-checks.ts';
 import type { NetworkConsumer, ViewSource } from './consumer.ts';
 import { Settling } from './settling.ts';
 import { LiveNetworkView } from './view.ts';
@@ -11,7 +13,7 @@ import type { NetworkView } from './view.ts';
 import { withoutRefused } from './refusals.ts';
 import { withoutIpv6 } from './without-ipv6.ts';
 
-export interface NetworkFollowerOptions {
+export interface NetworkFollowerOptions extends TaskChecksOptions {
   readonly nodeId: string;
   readonly consumers: readonly NetworkConsumer[];
   /** False: the host has no IPv6, and consumers get IPv4 addresses only. Default true. */
@@ -36,6 +38,7 @@ const saveDelayMs: Ms = 2_000;
  * they have applied, and saves the view for the next start.
  */
 export class NetworkFollower {
+  readonly checks: TaskChecks;
   readonly #options: NetworkFollowerOptions;
   readonly #view = new LiveNetworkView();
   readonly #order = new MessageOrder<NetworkChanges>();
@@ -53,6 +56,10 @@ export class NetworkFollower {
   constructor(options: NetworkFollowerOptions) {
     this.#options = options;
     const { storage, clock } = options;
+    this.checks = new TaskChecks(options, this.#view, (endpoints) => {
+      for (const consumer of options.consumers)
+        consumer.reroute?.({ networks: [], hosts: [], services: [], endpoints });
+    });
     this.#settling = new Settling(clock, options.onSettled);
     this.#saver = new StateSaver({
       ...options,
@@ -111,13 +118,15 @@ export class NetworkFollower {
   async clear(): Promise<void> {
     this.#resetSession();
     const changes = this.#view.apply(NetworkChanges.create({ isFull: true }));
+    const checked = this.checks.take(changes);
     await Promise.allSettled(
-      this.#options.consumers.map((consumer) => consumer.apply(this.#view, changes)),
+      this.#options.consumers.map((one) => one.apply(this.#view, one.reroute ? checked : changes)),
     );
   }
 
   /** Saves pending changes. */
   async close(): Promise<void> {
+    this.checks.stop();
     this.#reportTimer?.cancel();
     this.#settling.cancel();
     await this.#saver.close();
@@ -125,6 +134,7 @@ export class NetworkFollower {
 
   /** Simulates a crash: nothing more is saved or acknowledged. */
   abandon(): void {
+    this.checks.stop();
     this.#reportTimer?.cancel();
     this.#saver.abandon();
     this.#settling.cancel();
@@ -150,6 +160,7 @@ export class NetworkFollower {
   #apply(message: NetworkChanges, sequence: number, source: ViewSource): void {
     const isWhole = this.#options.hasIpv6 ?? true;
     const changes = this.#view.apply(isWhole ? message : withoutIpv6(message));
+    const checked = this.checks.take(changes);
     const generation = this.#generation;
     const { consumers, log } = this.#options;
     const isFirst = source === 'managers' && message.isFull;
@@ -158,7 +169,8 @@ export class NetworkFollower {
     const calls: Promise<boolean>[] = [];
     for (const consumer of consumers) {
       const before = isFirst ? Promise.all(calls) : undefined;
-      const call = consumer.apply(this.#view, changes, source, before).then(
+      const own = consumer.reroute ? checked : changes;
+      const call = consumer.apply(this.#view, own, source, before).then(
         () => true,
         (error: unknown) => {
           const { name } = consumer;
