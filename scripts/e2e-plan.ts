@@ -27,6 +27,7 @@ const alone: readonly string[] = [
   'redis-cluster',
   'service-names',
   'streams',
+  'without-managers',
 ];
 
 /** Runs alone, once for each release. */

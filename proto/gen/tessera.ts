@@ -784,6 +784,58 @@ export const PayloadState: MessageCodec<PayloadState> = {
   },
 };
 
+export interface LiveTasks {
+  readonly nodeId: string;
+  readonly servingIds: readonly string[];
+  readonly startedIds: readonly string[];
+}
+export const LiveTasks: MessageCodec<LiveTasks> = {
+  typeName: 'tessera.v1.LiveTasks',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'servingIds', number: 2, type: 'string', shape: 'list' },
+    { name: 'startedIds', number: 3, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { nodeId: '', servingIds: [], startedIds: [], ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    for (const v of m.servingIds) w.uint32(18).string(v);
+    for (const v of m.startedIds) w.uint32(26).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LiveTasks.write, m);
+  },
+  read(r, end) {
+    const m = LiveTasks.create() as Mutable<LiveTasks>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.servingIds.push(r.string());
+          break;
+        case 3:
+          m.startedIds.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LiveTasks;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LiveTasks.read(r, r.len);
+  },
+};
+
 export interface GetRootCertificateRequest {
 }
 export const GetRootCertificateRequest: MessageCodec<GetRootCertificateRequest> = {

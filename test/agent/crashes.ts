@@ -19,6 +19,8 @@ class Story {
   readonly pids = new Map<string, Set<number>>();
   #made = 0;
   #rebooted = new Set<string>();
+  /** Containers of tasks that the agent restarted for lack of a manager. */
+  readonly #restarted = new Set<string>();
 
   constructor(seed: number) {
     this.world = new AgentWorld(seed);
@@ -27,6 +29,8 @@ class Story {
   }
 
   #observe(): void {
+    for (const { task, status } of this.world.agent.tasks())
+      if (status.localRestarts !== undefined) this.#restarted.add(`${task.id}.main`);
     for (const { id, pid, phase } of this.world.runtime.peek()) {
       if (phase !== 'running') continue;
       const seen = this.pids.get(id) ?? new Set();
@@ -158,13 +162,16 @@ class Story {
       [...world.manager.tasks.keys()].toSorted(),
     );
     for (const [id, pids] of this.pids)
-      if (!this.#rebooted.has(id)) t.is(pids.size, 1, `${id} ran more than once`);
-    for (const [id, reported] of world.manager.states)
+      if (!this.#rebooted.has(id) && !this.#restarted.has(id)) t.is(pids.size, 1, `${id} ran more than once`);
+    for (const [id, reported] of world.manager.states) {
+      // The agent never learns how a removed task had ended, and managers ignore reports about it.
+      if (this.#restarted.has(`${id}.main`) && !world.manager.tasks.has(id)) continue;
       t.deepEqual(
         reported,
         reported.toSorted((a, b) => a - b),
         `${id} reported a lower state`,
       );
+    }
   }
 }
 

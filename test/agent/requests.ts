@@ -120,6 +120,8 @@ class WorkWorld {
         areNetworksSettled: () => true,
         isolationErrorOf: () => '',
         isRouted: () => false,
+        aloneAtMs: () => Infinity,
+        hasOverdueTask: () => false,
         lease: { untilMs: 0, isConfirmed: true, protect: () => Promise.resolve() },
       }),
     );
