@@ -313,7 +313,9 @@ export class Reconciler {
     return {
       aloneAtMs: this.#options.aloneAtMs,
       hasOverdueTask: (serviceId) =>
-        this.#tasks.values().some(({ view }) => view.task.serviceId === serviceId && isOverdue(view)),
+        this.#tasks
+          .values()
+          .some(({ view }) => view.task.serviceId === serviceId && isOverdue(view)),
       restarted: () => restarts.inc(),
       runtime,
       networks,

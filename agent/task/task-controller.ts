@@ -144,7 +144,10 @@ export class TaskController {
           this.#restart(step.status);
           continue;
         case 'leave':
-          this.#host.log.warn('task stays down', { taskId: this.#record.task.id, reason: step.message });
+          this.#host.log.warn('task stays down', {
+            taskId: this.#record.task.id,
+            reason: step.message,
+          });
           this.#record.status = { ...this.#record.status, message: step.message };
           this.#host.statusChanged(this.#record.task.id, this.#record.status);
           continue;

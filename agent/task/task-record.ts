@@ -88,7 +88,13 @@ export interface TaskView {
 
 type NetworkFacts = Pick<
   TaskHost,
-  'targetsOf' | 'areNetworksSettled' | 'isRouted' | 'isolationErrorOf' | 'lease' | 'aloneAtMs' | 'hasOverdueTask'
+  | 'targetsOf'
+  | 'areNetworksSettled'
+  | 'isRouted'
+  | 'isolationErrorOf'
+  | 'lease'
+  | 'aloneAtMs'
+  | 'hasOverdueTask'
 >;
 
 export class TaskRecord implements TaskView {

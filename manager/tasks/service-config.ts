@@ -1,12 +1,6 @@
 /** Service settings with defaults applied. */
 import type { Ms } from '#lib';
-import {
-  FailureAction,
-  PublishMode,
-  StartOrder,
-  UpdateOrder,
-  VolumeLossAction,
-} from '#proto';
+import { FailureAction, PublishMode, StartOrder, UpdateOrder, VolumeLossAction } from '#proto';
 import type { PortConfig, Service, TaskSpec, Toleration, UpdateConfig } from '#proto';
 
 export { restartConfigOf } from '#proto';

@@ -162,7 +162,8 @@ class Story {
       [...world.manager.tasks.keys()].toSorted(),
     );
     for (const [id, pids] of this.pids)
-      if (!this.#rebooted.has(id) && !this.#restarted.has(id)) t.is(pids.size, 1, `${id} ran more than once`);
+      if (!this.#rebooted.has(id) && !this.#restarted.has(id))
+        t.is(pids.size, 1, `${id} ran more than once`);
     for (const [id, reported] of world.manager.states) {
       // The agent never learns how a removed task had ended, and managers ignore reports about it.
       if (this.#restarted.has(`${id}.main`) && !world.manager.tasks.has(id)) continue;

@@ -63,7 +63,11 @@ test('a crashed task restarts with back-off, and runs on when the managers retur
     state: RUNNING,
     localRestarts: { count: 4, firstReason: 'non-zero exit (3)', lastReason: 'exited with code 0' },
   });
-  const lines = world.runtime.logs('t.main', wire.LogOptions.create(), new AbortController().signal);
+  const lines = world.runtime.logs(
+    't.main',
+    wire.LogOptions.create(),
+    new AbortController().signal,
+  );
   const read = Array.fromAsync(lines, ({ line }) => Buffer.from(line).toString());
   await world.clock.advance(100);
   t.true((await read).includes('exited 3'));

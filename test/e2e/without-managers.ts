@@ -44,7 +44,10 @@ async function answers(): Promise<string> {
     `for i in $(seq ${requests}); do timeout 1 ${wget} -qO- ${url} 2>/dev/null || { echo failed; break; }; done | sort -u | xargs`;
   const names = 'nslookup -type=a tasks.web | grep -c "^Address: "';
   const exec = [...ctr, 'exec', '--exec-id', `e${++execs}`, client.id, 'sh', '-c'];
-  const inside = await lab.tryExec('host3', [...exec, `${many('http://web/node', 'wget')}; ${names}`]);
+  const inside = await lab.tryExec('host3', [
+    ...exec,
+    `${many('http://web/node', 'wget')}; ${names}`,
+  ]);
   const published = many('http://127.0.0.1:8080/node', 'busybox wget');
   const outside = await lab.tryExec('host3', ['sh', '-c', published]);
   return `${inside.stdout}${outside.stdout}`;
@@ -78,29 +81,35 @@ for (const [host, other] of [
     await answeredBy('host2 host3');
   });
 
-test.serial('the task of a dead node is avoided, and runs again once the node has booted', async (t) => {
-  await lab.fault('kill', 'host2');
-  await answeredBy('host3');
-  await lab.start('host2');
-  await answeredBy('host2 host3');
-  t.is((await lab.runningOf('web', ['host2'])).length, 1);
-});
+test.serial(
+  'the task of a dead node is avoided, and runs again once the node has booted',
+  async (t) => {
+    await lab.fault('kill', 'host2');
+    await answeredBy('host3');
+    await lab.start('host2');
+    await answeredBy('host2 host3');
+    t.is((await lab.runningOf('web', ['host2'])).length, 1);
+  },
+);
 
-test.serial('the manager returns: tasks run on, and show their restarts and all output', async (t) => {
-  const before = await lab.runningOf('web', ['host2', 'host3']);
-  await lab.start('host1');
-  const shown = await poll(
-    'the restarts are reported',
-    async () => {
-      const { stdout } = await lab.tryTsctl(['service', 'ps', '--no-trunc', 'web']);
-      return stdout.match(/without managers/g)?.length === 2 && stdout;
-    },
-    long,
-  );
-  t.log(shown, (await lab.tryTsctl(['service', 'why', 'web'])).stdout);
-  t.regex(shown, /non-zero exit \(137\)/);
-  const logs = await lab.tsctl(['service', 'logs', 'web']);
-  t.is(logs.match(/begun/g)?.length, 5);
-  await answeredBy('host2 host3');
-  t.deepEqual(await lab.runningOf('web', ['host2', 'host3']), before);
-});
+test.serial(
+  'the manager returns: tasks run on, and show their restarts and all output',
+  async (t) => {
+    const before = await lab.runningOf('web', ['host2', 'host3']);
+    await lab.start('host1');
+    const shown = await poll(
+      'the restarts are reported',
+      async () => {
+        const { stdout } = await lab.tryTsctl(['service', 'ps', '--no-trunc', 'web']);
+        return stdout.match(/without managers/g)?.length === 2 && stdout;
+      },
+      long,
+    );
+    t.log(shown, (await lab.tryTsctl(['service', 'why', 'web'])).stdout);
+    t.regex(shown, /non-zero exit \(137\)/);
+    const logs = await lab.tsctl(['service', 'logs', 'web']);
+    t.is(logs.match(/begun/g)?.length, 5);
+    await answeredBy('host2 host3');
+    t.deepEqual(await lab.runningOf('web', ['host2', 'host3']), before);
+  },
+);
