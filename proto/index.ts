@@ -29,7 +29,12 @@ export { composeServiceOf, mainContainer } from './main-container.ts';
 export { filesOf } from './file-paths.ts';
 export type { ContainerFile } from './file-paths.ts';
 export { leaseEndMs, leaseMs, replaceAfterMs } from './task-lease.ts';
-export { fullDelayMs, restartConfigOf, stableAfterMs } from './restart-policy.ts';
+export {
+  fullDelayMs,
+  localRestartsText,
+  restartConfigOf,
+  stableAfterMs,
+} from './restart-policy.ts';
 export type { RestartConfig } from './restart-policy.ts';
 export { toFields, toJson } from './json.ts';
 export { defaultRegistry, registryName } from './registry-name.ts';

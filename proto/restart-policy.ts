@@ -1,6 +1,6 @@
 /** The rules of a restart policy that the managers and a node without managers have in common. */
 import { RestartCondition } from './gen/tessera.ts';
-import type { TaskSpec } from './gen/tessera.ts';
+import type { TaskSpec, TaskStatus } from './gen/tessera.ts';
 
 export interface RestartConfig {
   readonly condition: RestartCondition;
@@ -42,4 +42,12 @@ export function fullDelayMs(config: RestartConfig, restartCount: number): number
 export function stableAfterMs(config: RestartConfig, restartCount: number): number {
   const enoughMs = Math.max(stableAtLeastMs, 2 * fullDelayMs(config, restartCount));
   return Math.min(stableAlwaysMs, enoughMs);
+}
+
+/** For users, e.g. `restarted 3 times without managers: non-zero exit (1)`; empty if its node has never restarted the task. */
+export function localRestartsText(status: TaskStatus | undefined): string {
+  if (status?.localRestarts === undefined) return '';
+  const { count, firstReason, lastReason } = status.localRestarts;
+  const first = firstReason === lastReason ? '' : `; at first: ${firstReason}`;
+  return `restarted ${count === 1 ? 'once' : `${count} times`} without managers: ${lastReason}${first}`;
 }

@@ -1,5 +1,6 @@
 /** The output of `service ps` and `node ps`: the newest task of each slot, with its history indented below. */
 import { ProtocolNames, Task, mainContainer, TaskState, TaskStateNames, toJson } from '#proto';
+import { localRestartsText } from '#proto';
 import type { Node } from '#proto';
 import { shortId } from '#lib';
 import type { Command } from 'commander';
@@ -79,8 +80,10 @@ export function taskRow(task: Task, below: boolean, context: RowContext): readon
   const state = status?.state ?? TaskState.NEW;
   const image = mainContainer(task.serviceName, task.spec)?.image ?? '';
   const why = status?.error || (task.preemptedBy && `preempted by ${task.preemptedBy.taskName}`);
-  const problem = why ? `"${why}"` : '';
-  const current = titleCase(TaskStateNames[state] ?? '');
+  const text = [why, localRestartsText(status)].filter(Boolean).join('; ');
+  const problem = text === '' ? '' : `"${text}"`;
+  const isRestarting = status?.localRestarts?.isStarting === true;
+  const current = isRestarting ? 'Restarting' : titleCase(TaskStateNames[state] ?? '');
   return [
     context.isTruncated ? shortId(task.id) : task.id,
     `${below ? ' \\_ ' : ''}${taskName(task)}`,

@@ -1,10 +1,13 @@
 /** A node without managers restarts its own tasks, and routes connections only to tasks that are alive. */
 import test from 'ava';
-import { ClusterError } from '#lib';
+import { ClusterError, seededRandom, silentLogger } from '#lib';
+import { tcpPeerLink } from '#agent';
 import * as wire from '#proto';
 import { MountKind, RestartCondition, TaskState } from '#proto';
 import type { ContainerSpec, Endpoint, RestartPolicy, Task, TaskSpec } from '#proto';
 import type { PeerLink } from '#agent';
+import { poll } from '#test/_support/poll';
+import { VirtualClock } from '#test/_support/virtual-clock';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 const { RUNNING, FAILED, COMPLETE } = TaskState;
@@ -256,4 +259,22 @@ test('the tasks of a silent node are avoided if there are others, until the mana
     t.is(routed(world), isNoticed ? 'w1 w2' : 'w1 w2 w3 d3');
     t.deepEqual(asked, []);
   }
+});
+
+test('a node answers over TCP; a closed port does not count as a dead node', async (t) => {
+  const link = tcpPeerLink({
+    clock: new VirtualClock(),
+    random: seededRandom(1),
+    log: silentLogger,
+  });
+  // The port is fixed, so concurrent runs need different loopback addresses.
+  const address = `127.${64 + (process.pid >> 16)}.${(process.pid >> 8) & 255}.${process.pid & 255}`;
+  t.is(await link.ask('127.0.0.1', address), 'unknown');
+  link.listen(new Set([address]), (source) => wire.LiveTasks.create({ nodeId: source }));
+  t.teardown(() => link.listen(new Set(), () => undefined));
+  const answer = await poll('an answer', async () => {
+    const got = await link.ask('127.0.0.1', address);
+    return got !== 'unknown' && got;
+  });
+  t.like(answer, { nodeId: '127.0.0.1' });
 });

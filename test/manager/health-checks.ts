@@ -6,6 +6,7 @@ import {
   HealthCheck,
   HealthState,
   HealthStatus,
+  LocalRestarts,
   ReplicatedMode,
   ServiceSpec,
   TaskSpec,
@@ -85,6 +86,15 @@ const unready = TaskStatus.create({
     ContainerStatus.create({ readiness: HealthStatus.create({ state: HealthState.UNHEALTHY }) }),
   ],
 });
+const restarting = TaskStatus.create({
+  state: RUNNING,
+  localRestarts: LocalRestarts.create({
+    count: 2,
+    firstReason: 'a',
+    lastReason: 'b',
+    isStarting: true,
+  }),
+});
 
 test('no node routes traffic to an unhealthy task, even before it has stopped', async (t) => {
   const own = await makeTestDispatcher();
@@ -103,6 +113,8 @@ test('no node routes traffic to an unhealthy task, even before it has stopped', 
   for (const [status, isServing] of [
     [healthy, true],
     [unready, false],
+    [healthy, true],
+    [restarting, false],
     [healthy, true],
   ] as const) {
     await own.store.update((tx) =>
@@ -135,6 +147,8 @@ test('tsctl why reports that a task is waiting for a health check, or is unhealt
   const starting = words({ ...statusOf(STARTING, { failures }), error });
   t.is(starting.reason, 'waiting for a successful health check on host1');
   t.deepEqual(starting.details.slice(-2), [`error: ${error}`, 'earlier health check: no route']);
+  t.is(words(restarting).reason, 'starting containers on host1');
+  t.is(words(restarting).details.at(-1), 'restarted 2 times without managers: b; at first: a');
   t.is(words(healthy).reason, 'running on host1');
   t.is(words(unhealthy).reason, 'unhealthy on host1, about to be replaced');
   t.regex(words(unready).reason, /^not ready on host1: it gets no connections until/);

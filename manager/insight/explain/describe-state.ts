@@ -5,6 +5,7 @@ import {
   Availability,
   NodeState,
   HealthState,
+  localRestartsText,
   RestartCondition,
   TaskState,
   TaskStateNames,
@@ -76,6 +77,7 @@ function reasonOf(snapshot: ClusterSnapshot, taskInSlot: TaskInSlot): string {
       return startingReason(task, node);
     case TaskState.RUNNING:
       if (isRunning(task)) return `running on ${node}`;
+      if (task.status?.localRestarts?.isStarting === true) return startingReason(task, node);
       return isUnready(task)
         ? `not ready on ${node}: it gets no connections until a readiness check passes`
         : `unhealthy on ${node}, about to be replaced`;
@@ -129,6 +131,7 @@ function nodeDetails(snapshot: ClusterSnapshot, task: Task): readonly string[] {
   if (error !== '' && stateOf(task) !== TaskState.PENDING && !isEndedByItself(task))
     details.push(`error: ${error}`);
   details.push(...healthDetails(task));
+  if (task.status?.localRestarts !== undefined) details.push(localRestartsText(task.status));
   return details;
 }
 

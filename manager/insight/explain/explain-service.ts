@@ -1,4 +1,11 @@
-import { ExplainPlacementResponse, NodeState, TaskState, UpdateState } from '#proto';
+import { shortId } from '#lib';
+import {
+  ExplainPlacementResponse,
+  localRestartsText,
+  NodeState,
+  TaskState,
+  UpdateState,
+} from '#proto';
 import type { PlacementExplanation, Service, Task } from '#proto';
 import { explainInSlices } from '#scheduler';
 import { judgeGlobal } from '../../orchestrator/global.ts';
@@ -105,6 +112,7 @@ async function notesOn(snapshot: ClusterSnapshot, service: Service): Promise<str
     notes.push(message ?? 'the update is paused');
   notes.push(...dependencyNotes(snapshot, service));
   notes.push(...jobNotes(service, snapshot.nowMs));
+  notes.push(...localRestartNotes(snapshot, service));
   if (!isGlobal(service)) {
     if (replicasOf(service) === 0) notes.push('the service is scaled to 0 replicas');
     return notes;
@@ -118,6 +126,17 @@ async function notesOn(snapshot: ClusterSnapshot, service: Service): Promise<str
         (await whyNot(snapshot, service, left)),
     );
   return notes;
+}
+
+/** For running tasks, which get no explanation of their own. */
+function localRestartNotes(snapshot: ClusterSnapshot, service: Service): readonly string[] {
+  return [...snapshot.image.tasksOfService(service.id)]
+    .filter((task) => task.status?.localRestarts !== undefined && isWanted(task) && isRunning(task))
+    .slice(0, reasonsMax)
+    .map(
+      ({ id, nodeId, status }) =>
+        `task ${shortId(id)} on ${snapshot.nodeName(nodeId)} was ${localRestartsText(status)}`,
+    );
 }
 
 /** Counts why these nodes reject a task of the service; empty when the service has no task to try. */
