@@ -105,7 +105,7 @@ test.serial(
       },
       long,
     );
-    t.log(shown, (await lab.tryTsctl(['service', 'why', 'web'])).stdout);
+    t.log(shown, (await lab.tryTsctl(['why', 'web'])).stdout);
     t.regex(shown, /non-zero exit \(137\)/);
     const logs = await lab.tsctl(['service', 'logs', 'web']);
     t.is(logs.match(/begun/g)?.length, 5);
