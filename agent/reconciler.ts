@@ -1,7 +1,13 @@
 import type { Clock, Logger, Metrics, Ms, Random, Timer } from '#lib';
 import { ClusterError, durationBuckets, messageOf, withDeadline } from '#lib';
 import type { AgentState, NodeDescription, Task, TaskStatus } from '#proto';
-import { AgentState as AgentStateMessage, PublishMode, TaskState } from '#proto';
+import {
+  AgentState as AgentStateMessage,
+  PublishMode,
+  TaskState,
+  mountText,
+  writtenMountsOf,
+} from '#proto';
 import type { AssignmentChange } from './session/assignments.ts';
 import type { HostFiles } from './host/host-files.ts';
 import { ImageResolver } from './images/image-resolver.ts';
@@ -20,6 +26,7 @@ import type { GenericResources, HeldResources } from './task/generic-resources.t
 import { isOverdue, reportedStatus } from './task/local-restart.ts';
 import { TaskLease } from './task/task-lease.ts';
 import type { TaskGuard } from './runtime/task-guard.ts';
+import { isRunning } from './task/port-steps.ts';
 import { TaskController } from './task/task-controller.ts';
 import { isFinal } from './task/task-spec.ts';
 import { isMounting } from './volumes/volume-streams.ts';
@@ -346,6 +353,7 @@ export class Reconciler {
         isolationError(this.#options.networkView, task, this.#options.isolationProblem()),
       takeResources: (task) => this.#takeResources(task),
       isPortBeingFreed: (taskId) => this.#isPortBeingFreed(taskId),
+      busyMountOf: (task) => this.#busyMountOf(task),
       forget: (taskId) => this.#forget(taskId),
       usesVolume: (id) => this.views().some((view) => isMounting(view, id)),
       relistSoon: (delayMs) => this.#scheduleRelist(delayMs),
@@ -389,6 +397,26 @@ export class Reconciler {
       const held = heldBy(containers.filter(({ phase }) => phase === 'running'));
       if (held !== undefined) yield held;
     }
+  }
+
+  /** The containers of unknown tasks may write to anything, and are about to be removed. */
+  #busyMountOf({ id: taskId, spec }: Task): string {
+    const wanted = writtenMountsOf(spec).filter(({ isShared }) => !isShared);
+    const [first] = wanted;
+    if (first === undefined) return '';
+    for (const { containers } of this.#unclaimed.values())
+      if (containers.some(isRunning)) return mountText(first);
+    for (const [id, { view, isBusy }] of this.#tasks) {
+      const isEnding = view.isDropped || isFinal(view.status.state) || isStopping(view.task);
+      if (id === taskId || !isEnding) continue;
+      const isStarting = isBusy && view.status.state === TaskState.STARTING;
+      if (!isStarting && ![...view.containers.values()].some(isRunning)) continue;
+      const held = new Set(writtenMountsOf(view.resolvedTask.spec).map(({ source }) => source));
+      const isUnknown = view.task.serviceId === '';
+      const busy = wanted.find(({ source }) => isUnknown || held.has(source));
+      if (busy !== undefined) return mountText(busy);
+    }
+    return '';
   }
 
   #isPortBeingFreed(taskId: string): boolean {

@@ -1,6 +1,13 @@
 import { ClusterError, deferred, messageOf, sleep } from '#lib';
 import { parseUnlockKey } from '#manager/keys/index';
-import { ControlService, InfoResponse, JoinResponse, LeaveResponse, LocalState } from '#proto';
+import {
+  ControlService,
+  InfoResponse,
+  JoinResponse,
+  LeaveResponse,
+  LocalState,
+  NodeData,
+} from '#proto';
 import { NodeRole, UnlockResponse } from '#proto';
 import type { Handlers, InitRequest, InitResponse, JoinRequest, LeaveRequest } from '#proto';
 import type { HostCheck, HostProblem, HostSettings, LocalService, UnlockRequest } from '#proto';
@@ -19,7 +26,14 @@ import { operationHandlers } from './membership/operation-handlers.ts';
 import type { TlsMaterial } from './tls/peer-identity.ts';
 import type { Basics, InitialObjects, MemberPart } from './interfaces.ts';
 import type { RestoredCluster } from './membership/restored-cluster.ts';
-import { alreadyInCluster, changing, delegating, locked, lockedLeave } from './errors.ts';
+import {
+  alreadyInCluster,
+  changing,
+  delegating,
+  leaveWarnings,
+  locked,
+  lockedLeave,
+} from './errors.ts';
 import { managerDown, notInCluster, notManager, refuseLeaving } from './errors.ts';
 import { refuseLeavingInactive, unreadable } from './errors.ts';
 
@@ -387,7 +401,9 @@ export class Daemon {
       return LeaveResponse.create();
     }
     if (state.kind === 'changing') throw changing();
-    if (state.kind === 'active' && !request.force) refuseLeaving(state.member);
+    const data = state.kind === 'active' ? await state.member.ownData() : NodeData.create();
+    if (this.#state !== state) throw changing();
+    if (state.kind === 'active' && !request.force) refuseLeaving(state.member, data);
     if (state.kind === 'locked' && !request.force) throw lockedLeave();
     this.#state = { kind: 'changing' };
     if (state.kind === 'active') await state.member.leave();
@@ -399,6 +415,6 @@ export class Daemon {
     await files.wipe();
     this.#state = { kind: 'inactive' };
     this.#options.log.info('left the cluster');
-    return LeaveResponse.create();
+    return LeaveResponse.create({ warnings: leaveWarnings(data) });
   }
 }

@@ -1,5 +1,7 @@
 import { ClusterError } from '#lib';
+import { leftDataWarnings, onlyCopiesText } from '#manager/volumes/node-data';
 import { NodeRole } from '#proto';
+import type { NodeData } from '#proto';
 import type { Handlers } from '#proto';
 import type { MemberPart } from './interfaces.ts';
 
@@ -72,18 +74,43 @@ export function refuseLeavingInactive(error: string, isForced: boolean): void {
   );
 }
 
-/** A worker may always leave; a manager only with --force. */
-export function refuseLeaving(member: MemberPart): void {
-  if (member.record.role !== NodeRole.MANAGER) return;
+const unknownData =
+  'This node has files of cluster volumes, and no leader could tell whether they are the only copies';
+
+/** `data`: as from `MemberPart.ownData`. */
+export function leaveWarnings(data: NodeData | undefined): readonly string[] {
+  return data === undefined ? [unknownData] : leftDataWarnings(data, 'this host');
+}
+
+/** A sentence about the data that is at risk; empty if none is. */
+function dataRisk(nodeId: string, data: NodeData | undefined): string {
+  if (data === undefined) return `${unknownData}: try again when the managers are reachable`;
+  const copies = onlyCopiesText(data);
+  if (copies === '') return '';
+  const advice =
+    data.volumes.length > 0
+      ? `run 'tsctl node drain --wait ${nodeId}' on a manager first`
+      : 'copy what you need from its disk first';
+  return `Only this node has ${copies}: ${advice}`;
+}
+
+/** Without --force, only a worker may leave, and only if the cluster loses no data with it. */
+export function refuseLeaving(member: MemberPart, data: NodeData | undefined): void {
+  const risk = dataRisk(member.record.nodeId, data);
+  if (member.record.role !== NodeRole.MANAGER) {
+    if (risk === '') return;
+    throw new ClusterError('FAILED_PRECONDITION', `${risk}, or use --force to leave anyway.`);
+  }
+  const more = risk === '' ? '' : ` ${risk}.`;
   const reason = member.whyNotLeave();
   if (reason !== undefined)
     throw new ClusterError(
       'QUORUM_AT_RISK',
-      `This node is a manager and ${reason}. Leaving can destroy the state of the cluster permanently: use --force to leave anyway.`,
+      `This node is a manager and ${reason}. Leaving can destroy the state of the cluster permanently: use --force to leave anyway.${more}`,
     );
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `This node is a manager: run 'tsctl node demote ${member.record.nodeId}' on another manager first, or use --force to leave anyway.`,
+    `This node is a manager: run 'tsctl node demote ${member.record.nodeId}' on another manager first, or use --force to leave anyway.${more}`,
   );
 }
 

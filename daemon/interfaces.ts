@@ -18,6 +18,7 @@ import type {
   Node,
   RaftMembershipService,
   SessionInfo,
+  NodeData,
 } from '#proto';
 import type { grpc } from '#proto/rpc';
 import type { LogCipher } from 'raft-ts';
@@ -142,6 +143,8 @@ export interface AgentPart {
   stop(): Promise<void>;
   /** Stops and removes the containers of all tasks and ends the session, within a deadline. */
   drainAll(): Promise<void>;
+  /** Whether this host has files of a cluster volume; true if that cannot be told. */
+  mayHaveVolumes(): Promise<boolean>;
 }
 
 export type MakeAgent = (parameters: AgentParameters) => AgentPart;
@@ -181,6 +184,8 @@ export interface MemberPart {
   /** Aborted when the member stops. */
   readonly signal: AbortSignal;
   whyNotLeave(): string | undefined;
+  /** What the cluster loses with this node. Undefined if no leader answers, and this host has files of cluster volumes. */
+  ownData(): Promise<NodeData | undefined>;
   readonly operations: MemberOperations;
   start(): Promise<void>;
   stop(): Promise<void>;

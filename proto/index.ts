@@ -25,6 +25,7 @@ export {
 export type { NodeStream } from './node-stream.ts';
 export { ReceiveWindow, SendWindow, windowBytes } from './window.ts';
 export { clusterMountsOf, clusterVolumesOf, hasVolumePerSlot } from './cluster-volumes.ts';
+export { mountText, writtenMountsOf } from './written-mounts.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';
 export { filesOf } from './file-paths.ts';
 export type { ContainerFile } from './file-paths.ts';

@@ -79,6 +79,9 @@ export function hostFiles(
         (await namesIn(volumesPath)).filter((name) => name !== clusterName),
       ),
 
+    hasClusterVolumes: () =>
+      asRuntimeError(async () => (await namesIn(join(volumesPath, clusterName))).length > 0),
+
     listTasks: () => asRuntimeError(() => namesIn(tasksPath)),
   };
 }

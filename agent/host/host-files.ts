@@ -35,6 +35,8 @@ export interface HostFiles {
   volume(name: string): Promise<string>;
   /** Existing named volumes, ascending. */
   listVolumes(): Promise<readonly string[]>;
+  /** Whether the host has a folder of any cluster volume, current or not. */
+  hasClusterVolumes(): Promise<boolean>;
   /** The directory of an anonymous volume; `removeTask` removes it. */
   anonymousVolume(taskId: string, key: string): Promise<string>;
   exists(path: string): Promise<boolean>;

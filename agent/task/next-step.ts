@@ -72,7 +72,21 @@ function prepareStep(view: TaskView, nowMs: number): Step {
     return { kind: 'status', status: withState(view, TaskState.READY, 'prepared') };
   if (goalOf(view.task) === 'prepare') return idle;
   if (view.hasOverduePeer) return { kind: 'wait', untilMs: nowMs + overduePauseMs };
-  return { kind: 'status', status: withState(view, TaskState.STARTING, 'starting') };
+  const starting = withState(view, TaskState.STARTING, 'starting');
+  return waitForWriter(view, nowMs) ?? { kind: 'status', status: starting };
+}
+
+const writerPauseMs = 100;
+
+/** The managers cannot order these: the other task may belong to a removed service, or this node was cut off. */
+function waitForWriter(view: TaskView, nowMs: number): Step | undefined {
+  const { busyMount, status } = view;
+  if (busyMount === '') return undefined;
+  const error = `waiting for a stopping task that still writes to ${busyMount}`;
+  const waiting = withState(view, status.state, status.message, error);
+  return status.error === waiting.error
+    ? { kind: 'wait', untilMs: nowMs + writerPauseMs }
+    : { kind: 'status', status: waiting };
 }
 
 /** The first thing that is missing before containers can start; undefined = everything is prepared. */

@@ -25,7 +25,22 @@ export function withState(
     ports: view.network?.ports ?? view.status.ports,
     runningAtMs: view.status.runningAtMs,
     localRestarts: view.status.localRestarts,
+    imageVolumes: imageVolumesOf(view),
   });
+}
+
+const imageVolumesMax = 8;
+const pathLengthMax = 128;
+
+/** After a restart of the agent, the images of a running task are not looked up again. */
+function imageVolumesOf({ resolvedTask, images, status }: TaskView): readonly string[] {
+  if (images.size === 0) return status.imageVolumes;
+  const paths = (resolvedTask.spec?.containers ?? []).flatMap(({ image, mounts }) =>
+    (images.get(image)?.volumes ?? []).filter(
+      (path) => !mounts.some(({ target }) => target === path),
+    ),
+  );
+  return [...new Set(paths)].slice(0, imageVolumesMax).map((path) => path.slice(0, pathLengthMax));
 }
 
 /** Whether the managers, who have `known`, need this status. A crash may have lost a later status in the same state. */

@@ -41,6 +41,8 @@ export interface TaskHost extends HealthHost {
   takeResources(task: Task): HeldResources;
   /** A task that is stopping still holds a port that `taskId` publishes. */
   isPortBeingFreed(taskId: string): boolean;
+  /** A volume or host path that `task` writes to and that a stopping task has not left yet; empty = none. */
+  busyMountOf(task: Task): string;
   /** Addresses of this host's DNS server for the task; empty for tasks on the node's own bridge. */
   gatewaysOf(task: Task): readonly string[];
   usesVolume(volumeId: string): boolean;

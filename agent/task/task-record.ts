@@ -80,6 +80,8 @@ export interface TaskView {
   readonly ranMs: number;
   /** Another task of its service still runs here, although the managers consider it finished. */
   readonly hasOverduePeer: boolean;
+  /** See `TaskHost.busyMountOf`. */
+  readonly busyMount: string;
   /** The latest port check. */
   readonly portCheck: PortCheck | undefined;
   /** The task's logs and files have been removed. */
@@ -95,6 +97,7 @@ type NetworkFacts = Pick<
   | 'lease'
   | 'aloneAtMs'
   | 'hasOverdueTask'
+  | 'busyMountOf'
 >;
 
 export class TaskRecord implements TaskView {
@@ -180,6 +183,10 @@ export class TaskRecord implements TaskView {
 
   get hasOverduePeer(): boolean {
     return this.#host.hasOverdueTask(this.task.serviceId);
+  }
+
+  get busyMount(): string {
+    return this.#host.busyMountOf(this.resolvedTask);
   }
 
   get isStatusSaved(): boolean {

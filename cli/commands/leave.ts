@@ -13,8 +13,13 @@ interface Options {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Stops the tasks on this node and deletes its cluster state.')
-      .option('-f, --force', 'leave even if the cluster would lose quorum')
+      .description(
+        "Stops the tasks on this node and deletes its cluster state. Run 'tsctl node drain --wait' first if it has volumes.",
+      )
+      .option(
+        '-f, --force',
+        'leave even if the cluster would lose quorum, or the only copy of a volume',
+      )
       .option(
         '--purge',
         'also stop tesserad, and delete its containers, images, networks, firewall rules and files from this host',
@@ -27,11 +32,12 @@ export const command: CommandModule = {
       const connection = await cli.connect();
       const info = options.purge === true ? await connection.call(LocalService.info) : undefined;
       if (info !== undefined) requireThisHost(connection.target, info);
-      await connection.call(
+      const { warnings } = await connection.call(
         LocalService.leave,
         { force: options.force === true },
         { deadlineMs: 60_000 },
       );
+      for (const warning of warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
       cli.terminal.out('Node left the cluster.\n');
       if (info !== undefined)
         purge(cli.installDir, info, options.volumes === true ? 'delete' : 'keep');

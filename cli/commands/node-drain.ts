@@ -5,7 +5,8 @@ import { addExamples } from '../flags/shared-flags.ts';
 import { parseDuration } from '../flags/parse/duration.ts';
 import { setAvailability } from '../node/availability.ts';
 import { warnOfBudgets } from '../node/drain-budgets.ts';
-import { followDrain } from '../node/drain.ts';
+import { stayingData } from '../node/drain-volumes.ts';
+import { followDrain, warn } from '../node/drain.ts';
 
 interface Options {
   readonly wait?: boolean;
@@ -23,11 +24,12 @@ export const command: CommandModule = {
         "Tasks are moved to other nodes as fast as their services' disruption budgets " +
           '(--max-unavailable) allow. Services without a budget are moved immediately. With a budget of 0, ' +
           "tasks stay on the node unless --ignore-budgets is given. Use 'tsctl why TASK' to see why a " +
-          'task has not been moved.\n\n' +
+          'task has not been moved. Cluster volumes are moved too, also those without tasks; local volumes and bind ' +
+          'mounts stay.\n\n' +
           "The drain continues in the background after this command exits, until you run 'tsctl node uncordon'.",
       )
       .argument('<NODE...>', 'names or IDs of nodes')
-      .option('--wait', 'wait until no tasks are left on the nodes')
+      .option('--wait', 'wait until no tasks and no cluster volumes are left on the nodes')
       .option('--ignore-budgets', 'move all tasks at once, regardless of disruption budgets')
       .option('--timeout <duration>', 'maximum time to wait with --wait (default 5m)');
     addExamples(command, [
@@ -42,8 +44,9 @@ export const command: CommandModule = {
         timeout === undefined
           ? timeoutDefaultMs
           : parseDuration('--timeout', timeout, timeoutMaxMs);
-      await setAvailability(cli, refs, Availability.DRAIN, isIgnoring);
       const connection = await cli.connect();
+      warn(cli, await stayingData(connection, refs));
+      await setAvailability(cli, refs, Availability.DRAIN, isIgnoring);
       if (!isIgnoring) await warnOfBudgets(cli, connection, refs);
       if (isWaiting) await followDrain(cli, connection, refs, timeoutMs);
     });

@@ -6,6 +6,7 @@ import { addExamples, collect } from '../flags/shared-flags.ts';
 import { readInput, readInputs } from '../files/input-file-io.ts';
 import { printSpec } from '../service/print-spec.ts';
 import { envFileWarnings } from '../flags/parse/env-file.ts';
+import { lateWarnings } from '../service/late-warnings.ts';
 import { specFromFlags } from '../service/spec/create-spec.ts';
 import { addServiceFlags } from '../service/flags/service-flags.ts';
 import { followService } from '../service/progress/follow.ts';
@@ -97,11 +98,13 @@ the lists 'init-containers' and 'sidecars':
       for (const warning of answer.warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
       const id = answer.service?.id ?? '';
       cli.terminal.out(`${id}\n`);
-      if (options.detach !== true)
-        await followService(cli, connection, id, {
-          isQuiet: options.quiet === true,
-          timeoutMs: timeoutOf(options),
-        });
+      if (options.detach === true) return;
+      await followService(cli, connection, id, {
+        isQuiet: options.quiet === true,
+        timeoutMs: timeoutOf(options),
+      });
+      for (const warning of await lateWarnings(connection, id))
+        cli.terminal.err(`tsctl: warning: ${warning}\n`);
     });
   },
 };

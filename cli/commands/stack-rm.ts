@@ -11,7 +11,10 @@ export const command: CommandModule = {
         'Removes stacks with their services, networks, secrets and configs, and waits for the removal to finish. Volumes are kept.',
       )
       .argument('<STACK...>', 'names of stacks')
-      .option('-v, --volumes', "also remove the stacks' volumes and their data");
+      .option(
+        '-v, --volumes',
+        "also remove the stacks' volumes and their data, even after the stacks are gone",
+      );
     addWaitFlags(command, 'exit immediately instead of waiting for the removal to finish');
     addExamples(command, [
       'tsctl stack rm shop',

@@ -9,6 +9,7 @@ interface Options extends BackupOptions {
   readonly driver?: string;
   readonly label?: readonly string[];
   readonly opt?: readonly string[];
+  readonly shared?: boolean;
 }
 
 export const command: CommandModule = {
@@ -25,10 +26,12 @@ export const command: CommandModule = {
         '-o, --opt <key=value>',
         'driver option (type=, o= or device=), like in docker (repeatable)',
         collect,
-      );
+      )
+      .option('--shared', 'several tasks may write to it at once, e.g. in a start-first update');
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume create db',
+      'tsctl volume create --shared uploads',
       'tsctl volume create --backup-every 24h --backup-to host1:/srv/backups db',
       'tsctl volume create -o type=nfs -o o=addr=192.168.1.5 -o device=:/media media',
       'tsctl volume create -o type=none -o o=bind -o device=/srv/data data',
@@ -41,10 +44,12 @@ export const command: CommandModule = {
         driver: options.driver ?? 'local',
         labels: pairs('--label', options.label),
         options: pairs('--opt', options.opt),
+        isShared: options.shared === true,
         backup: backupPolicy(options, undefined),
       });
       const connection = await cli.connect();
-      await connection.call(ControlService.createVolume, { spec });
+      const { warnings } = await connection.call(ControlService.createVolume, { spec });
+      for (const warning of warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
       cli.terminal.out(`${name}\n`);
     });
   },

@@ -58,6 +58,7 @@ function pretty(
     ['Name', nameOf(volume)],
     ['Labels', pairs(spec?.labels)],
     ['Options', pairs(spec?.options)],
+    ['Shared', spec?.isShared === true ? 'yes' : ''],
     ['Node', placeOf(volume, hostnames)],
     ['Move', moveText(volume)],
     ['Old copies', copies.join(', ')],

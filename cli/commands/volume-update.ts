@@ -8,6 +8,7 @@ import type { BackupOptions } from '../volume/backup-flags.ts';
 interface Options extends BackupOptions {
   readonly labelAdd?: readonly string[];
   readonly labelRm?: readonly string[];
+  readonly shared?: boolean;
 }
 
 export const command: CommandModule = {
@@ -18,11 +19,14 @@ export const command: CommandModule = {
       )
       .argument('<VOLUME>', 'name or ID of the volume')
       .option('--label-add <key=value>', 'add or update a volume label (repeatable)', collect)
-      .option('--label-rm <key>', 'remove a label by its key (repeatable)', collect);
+      .option('--label-rm <key>', 'remove a label by its key (repeatable)', collect)
+      .option('--shared', 'several tasks may write to it at once, e.g. in a start-first update')
+      .option('--no-shared', 'tasks take turns writing to it');
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume update --backup-every 24h --backup-to host1:/srv/backups db',
       'tsctl volume update --backup-every none db',
+      'tsctl volume update --shared uploads',
     ]);
     command.action(async (ref: string, options: Options) => {
       const connection = await cli.connect();
@@ -38,6 +42,7 @@ export const command: CommandModule = {
         spec: {
           ...spec,
           labels: Object.fromEntries(labels),
+          isShared: options.shared ?? spec.isShared,
           backup: backupPolicy(options, spec.backup),
         },
       });

@@ -1,14 +1,16 @@
-/** Waits until nodes have no tasks left, shows progress, and explains which tasks could not be moved. */
+/** Waits until nodes have no tasks and volumes left, shows progress, and explains what could not be moved. */
 import { ClusterError, sleep } from '#lib';
 import { ControlService, NodeState, TaskState } from '#proto';
-import type { Node, Service, Task } from '#proto';
+import type { Node, Service, Task, Volume } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
 import { shortDuration } from '../output/units.ts';
 import { budgetText, hasZeroBudget, isLeft, isWanted, serviceOf } from './drain-budgets.ts';
 import { budgetAdvice, stateOf } from './drain-budgets.ts';
+import { clusterVolumes, keptCopyLines, whyVolumeLeft } from './drain-volumes.ts';
 import { listNodes, listTasks } from '../client/lists.ts';
 import { sortTasks, taskName } from '../service/task-list.ts';
+import { nameOf as volumeName } from '../volume/volumes.ts';
 
 const pollMs = 500;
 /** Maximum number of tasks to list by name; the others are only counted. */
@@ -17,6 +19,13 @@ const namedMax = 20;
 const namedInLineMax = 5;
 
 const nameOf = (node: Node): string => node.description?.hostname || node.id;
+
+/** What is still on a node. */
+interface Left {
+  readonly node: Node;
+  readonly tasks: readonly Task[];
+  readonly volumes: readonly Volume[];
+}
 
 /** The service of a remaining task, and the nodes that are down. */
 export interface ServiceContext {
@@ -82,14 +91,14 @@ async function waiting(connection: Connection, serviceIds: Iterable<string>): Pr
   return lines;
 }
 
-function warn(cli: Cli, lines: readonly string[]): void {
+export function warn(cli: Cli, lines: readonly string[]): void {
   for (const line of lines.slice(0, namedMax)) cli.terminal.err(`tsctl: warning: ${line}\n`);
   if (lines.length > namedMax)
     cli.terminal.err(`tsctl: warning: and ${lines.length - namedMax} more\n`);
 }
 
 /**
- * Returns when the nodes have no tasks left. After `timeoutMs` it prints a warning for each remaining task and rejects
+ * Returns when the nodes have no tasks and volumes left. After `timeoutMs` it prints a warning for each that remains and rejects
  * with DEADLINE_EXCEEDED. The drain itself continues in any case.
  */
 export async function followDrain(
@@ -99,17 +108,27 @@ export async function followDrain(
   timeoutMs: number,
 ): Promise<void> {
   const endMs = cli.clock.monotonic() + timeoutMs;
-  const reported = new Map<string, number>();
+  const reported = new Map<string, string>();
   const serviceIds = new Set<string>();
+  let kept: readonly string[] = [];
+  let hasData = false;
   try {
     for (;;) {
-      const left: { node: Node; tasks: readonly Task[] }[] = [];
+      const all: Left[] = [];
       for (const node of await nodesOf(connection, refs)) {
         const tasks = await tasksLeft(connection, node);
         for (const { serviceId } of tasks) serviceIds.add(serviceId);
-        report(cli, reported, node, tasks);
-        if (tasks.length > 0) left.push({ node, tasks });
+        all.push({ node, tasks, volumes: [] });
       }
+      const volumes = await clusterVolumes(connection);
+      const found = all.map((one) => ({
+        ...one,
+        volumes: volumes.filter(({ nodeId }) => nodeId === one.node.id),
+      }));
+      for (const one of found) report(cli, reported, one);
+      kept = all.flatMap(({ node }) => keptCopyLines(volumes, node.id, nameOf(node)));
+      hasData = found.some((one) => one.volumes.length > 0);
+      const left = found.filter((one) => one.tasks.length + one.volumes.length > 0);
       if (left.length === 0) break;
       if (cli.clock.monotonic() >= endMs) throw await timedOut(cli, connection, left, timeoutMs);
       await sleep(cli.clock, pollMs, cli.signal);
@@ -120,26 +139,36 @@ export async function followDrain(
       '\nThe drain continues in the background.\n' +
         `Use 'tsctl node ps ${refs.join(' ')}' to check progress, or 'tsctl node uncordon' to stop it.\n`,
     );
+    // A script must not go on to switch the node off.
+    if (hasData) cli.setExitCode(1);
     return;
   }
-  warn(cli, await waiting(connection, serviceIds));
+  warn(cli, [...kept, ...(await waiting(connection, serviceIds))]);
 }
 
-/** Prints the remaining tasks if their number has changed. */
-function report(cli: Cli, reported: Map<string, number>, node: Node, tasks: readonly Task[]): void {
-  const { length: count } = tasks;
-  if (reported.get(node.id) === count) return;
-  reported.set(node.id, count);
-  const names = sortTasks(tasks).slice(0, namedInLineMax).map(taskName).join(', ');
-  const more = count > namedInLineMax ? ', ...' : '';
-  const left = `${count} ${count === 1 ? 'task' : 'tasks'} left (${names}${more})`;
-  cli.terminal.out(`${nameOf(node)}: ${count === 0 ? 'empty' : left}\n`);
+/** E.g. "2 tasks left (web.1, web.2)"; nothing if there are none. */
+function leftText(what: string, names: readonly string[]): readonly string[] {
+  const { length: count } = names;
+  const shown = names.slice(0, namedInLineMax).join(', ') + (count > namedInLineMax ? ', ...' : '');
+  return count === 0 ? [] : [`${count} ${what}${count === 1 ? '' : 's'} left (${shown})`];
+}
+
+/** Prints the remaining tasks and volumes if their number has changed. */
+function report(cli: Cli, reported: Map<string, string>, { node, tasks, volumes }: Left): void {
+  const counts = `${tasks.length}/${volumes.length}`;
+  if (reported.get(node.id) === counts) return;
+  reported.set(node.id, counts);
+  const parts = [
+    ...leftText('task', sortTasks(tasks).map(taskName)),
+    ...leftText('volume', volumes.map(volumeName)),
+  ];
+  cli.terminal.out(`${nameOf(node)}: ${parts.join(', ') || 'empty'}\n`);
 }
 
 async function timedOut(
   cli: Cli,
   connection: Connection,
-  left: readonly { readonly node: Node; readonly tasks: readonly Task[] }[],
+  left: readonly Left[],
   timeoutMs: number,
 ): Promise<ClusterError> {
   const nodes = await listNodes(connection);
@@ -160,10 +189,16 @@ async function timedOut(
       }
       lines.push(`${taskName(task)} is still on ${nameOf(node)}: ${whyLeft(task, node, context)}`);
     }
-  warn(cli, lines);
+  const data = left.flatMap(({ node, volumes }) =>
+    volumes.map(
+      (one) => `volume ${volumeName(one)} is still on ${nameOf(node)}: ${whyVolumeLeft(one, node)}`,
+    ),
+  );
+  warn(cli, [...data, ...lines]);
+  const what = lines.length === 0 ? 'volumes' : data.length === 0 ? 'tasks' : 'tasks and volumes';
   const names = left.map(({ node }) => nameOf(node)).join(', ');
   return new ClusterError(
     'DEADLINE_EXCEEDED',
-    `timed out after ${shortDuration(timeoutMs)}: tasks left on ${names}; the drain continues in the background`,
+    `timed out after ${shortDuration(timeoutMs)}: ${what} left on ${names}; the drain continues in the background`,
   );
 }

@@ -76,7 +76,8 @@ function containerSection(service: Service): string[] {
         (mount): Line => [
           'Mount',
           `${mount.target} (${word(MountKindNames, mount.kind)} ${mount.source}` +
-            `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''})`,
+            `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''}` +
+            `${mount.isShared ? ', shared' : ''})`,
         ],
       ),
       ...filesOf(container).map(

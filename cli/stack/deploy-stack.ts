@@ -4,6 +4,7 @@ import { ControlService, StackChangeKind, StackState } from '#proto';
 import type { DeployStackRequest, StackChange, StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
+import { lateWarnings } from '../service/late-warnings.ts';
 import { followStack } from './follow-stack.ts';
 import type { Deployment, FinishedDeployment } from './follow-stack.ts';
 
@@ -89,4 +90,10 @@ export async function deployStack(
     keepsFailed: request.keepsFailed === true,
   };
   await awaitDeployment(cli, connection, deployment, isQuiet);
+  for (const { type, kind, name } of answer.changes) {
+    if (type !== 'service' || kind === StackChangeKind.UNCHANGED) continue;
+    for (const warning of await lateWarnings(connection, name))
+      if (!answer.warnings.includes(`${name}: ${warning}`))
+        cli.terminal.err(`tsctl: warning: ${name}: ${warning}\n`);
+  }
 }

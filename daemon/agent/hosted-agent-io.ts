@@ -151,6 +151,10 @@ class HostedAgent implements AgentPart {
     }
   }
 
+  async mayHaveVolumes(): Promise<boolean> {
+    return (await this.#host?.files.hasClusterVolumes().catch(() => true)) ?? true;
+  }
+
   async #boot(): Promise<void> {
     await requireKnownFormats(this.#parameters.directory);
     const host = await this.#untilHost();

@@ -7,8 +7,9 @@ import type { SeedState } from '#manager';
 import { renewalRetryMs } from '#manager/ca/renewal';
 import { effectiveRole } from '#manager/ca/roles';
 import { readNodeCertificate } from '#manager/ca/certificates-io';
-import { NodeRole } from '#proto';
+import { DispatcherService, NodeData, NodeRole } from '#proto';
 import type { ControlService, Handlers, SessionInfo } from '#proto';
+import { callUnary } from '#proto/rpc';
 import { CertificateRenewer } from '../tls/certificate-renewer-io.ts';
 import { Channels } from '../tls/manager-channels-io.ts';
 import type { CertificateFactory } from './create-cluster.ts';
@@ -24,6 +25,7 @@ import type { MemberOperations, MemberPart } from '../interfaces.ts';
 
 const managersMax = 64;
 const leaveDeadlineMs = 5_000;
+const ownDataDeadlineMs = 3_000;
 
 export interface MemberOptions extends Basics {
   readonly record: NodeRecord;
@@ -117,6 +119,22 @@ export class Member implements MemberPart {
 
   whyNotLeave(): string | undefined {
     return this.#host?.manager.whyNotLeave();
+  }
+
+  async ownData(): Promise<NodeData | undefined> {
+    const limits = { deadlineMs: ownDataDeadlineMs, signal: this.signal };
+    const ask = async (address: string): Promise<NodeData> =>
+      await callUnary(
+        this.#channels.channelFor(address),
+        DispatcherService.getNodeData,
+        {},
+        limits,
+      );
+    try {
+      return await Promise.any(this.#knownManagers().map(ask));
+    } catch {
+      return (await this.#agent?.mayHaveVolumes()) === true ? undefined : NodeData.create();
+    }
   }
 
   /** Administrative operations; they run one at a time. */

@@ -35,6 +35,7 @@ import {
 import { mayFollow } from '../tasks/task-transitions.ts';
 import type { WriteTransaction } from '../store/types.ts';
 import { requireManagerVersion } from '../store/version-gate.ts';
+import { leftDataWarnings, nodeDataOf, onlyCopiesText } from '../volumes/node-data.ts';
 import { clusterOf } from './cluster.ts';
 import { committed } from './committed.ts';
 import { withManagerStatus } from './manager-status.ts';
@@ -116,7 +117,11 @@ function orphan(tx: WriteTransaction, taskId: string, nowMs: number): void {
   tx.update('task', { ...task, status });
 }
 
-function remove(tx: WriteTransaction, request: RemoveNodeRequest, nowMs: number): string {
+function remove(
+  tx: WriteTransaction,
+  request: RemoveNodeRequest,
+  nowMs: number,
+): { readonly nodeId: string; readonly warnings: readonly string[] } {
   const node = findNode(tx, request.ref);
   const name = nameOf(node);
   if (node.spec?.role === NodeRole.MANAGER || node.managerStatus !== undefined)
@@ -124,35 +129,37 @@ function remove(tx: WriteTransaction, request: RemoveNodeRequest, nowMs: number)
       'FAILED_PRECONDITION',
       `node ${name} is a manager: demote it first with 'tsctl node demote ${name}'`,
     );
+  const data = nodeDataOf(tx, node.id);
+  const onlyCopies = onlyCopiesText(data);
   const isDown = node.status?.state === NodeState.DOWN;
   if (!isDown && !request.force)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `node ${name} is not down and can't be removed: run 'tsctl leave' on it first, or use --force`,
+      `node ${name} is not down and can't be removed: run 'tsctl leave' on it first, or use --force` +
+        (onlyCopies === '' ? '' : `, which loses ${onlyCopies}`),
     );
-  const volumes = [...tx.list('volume')].filter(({ nodeId }) => nodeId === node.id);
-  if (volumes.length > 0 && !request.force)
+  if (onlyCopies !== '' && !request.force)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `node ${name} has the data of ${volumes.length === 1 ? 'volume' : 'volumes'}` +
-        ` ${volumes
-          .slice(0, 5)
-          .map(({ spec }) => spec?.name)
-          .join(', ')}${volumes.length > 5 ? ' and others' : ''}:` +
-        " start it and move them with 'tsctl volume move', or use --force to lose them",
+      `node ${name} has ${onlyCopies}: start it and run 'tsctl node drain --wait ${name}', or use --force to lose that data`,
     );
   tx.update('cluster', withRemovedNodes(clusterOf(tx), [node.id], nowMs));
   tx.remove('node', node.id);
-  return node.id;
+  return { nodeId: node.id, warnings: leftDataWarnings(data, name) };
 }
 
-async function removeNode(options: ControlOptions, request: RemoveNodeRequest): Promise<void> {
+async function removeNode(
+  options: ControlOptions,
+  request: RemoveNodeRequest,
+): Promise<readonly string[]> {
   const { store, clock, log } = options;
-  const { value: nodeId } = await store.update((tx) => remove(tx, request, clock.now()));
+  const { value } = await store.update((tx) => remove(tx, request, clock.now()));
+  const { nodeId, warnings } = value;
   log.info('node removed', { nodeId, isForced: request.force });
   // If this fails halfway, the orchestrator replaces the remaining tasks anyway.
   const taskIds = store.view((tx) => [...tx.tasksOfNode(nodeId)].map((task) => task.id));
   await store.batch(taskIds, (tx, taskId) => orphan(tx, taskId, clock.now()));
+  return warnings;
 }
 
 function update(tx: WriteTransaction, options: ControlOptions, request: UpdateNodeRequest): string {
@@ -198,8 +205,7 @@ export function nodeHandlers(options: ControlOptions): NodeHandlers {
       return UpdateNodeResponse.create({ node: shown(node) });
     },
     async removeNode(request: RemoveNodeRequest) {
-      await removeNode(options, request);
-      return RemoveNodeResponse.create();
+      return RemoveNodeResponse.create({ warnings: await removeNode(options, request) });
     },
   };
 }

@@ -88,21 +88,26 @@ export function findNetwork(tx: ReadTransaction, ref: string): Network {
   return network;
 }
 
-/** As `findService`. */
+/** A shorter prefix could be a name such as `db` that no longer exists, and would select other data for deletion. */
+const dataPrefixLengthMin = 6;
+
+/** As `findService`, but an id prefix needs `dataPrefixLengthMin` characters. */
 export function findVolume(tx: ReadTransaction, ref: string): Volume {
   requireRef('volume', ref);
   const found = tx.get('volume', ref) ?? tx.byName('volume', ref);
   if (found !== undefined) return found;
+  if (ref.length < dataPrefixLengthMin) throw notFound('volume', ref);
   const volume = tx.get('volume', idByPrefix(tx, 'volume', ref));
   if (volume === undefined) throw notFound('volume', ref);
   return volume;
 }
 
-/** As `findService`. */
-export function findStack(tx: ReadTransaction, ref: string): Stack {
+/** As `findService`; as `findVolume` if its data is to be deleted. */
+export function findStack(tx: ReadTransaction, ref: string, deletesData = false): Stack {
   requireRef('stack', ref);
   const found = tx.get('stack', ref) ?? tx.byName('stack', ref);
   if (found !== undefined) return found;
+  if (deletesData && ref.length < dataPrefixLengthMin) throw notFound('stack', ref);
   const stack = tx.get('stack', idByPrefix(tx, 'stack', ref));
   if (stack === undefined) throw notFound('stack', ref);
   return stack;

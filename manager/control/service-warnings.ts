@@ -1,6 +1,7 @@
 import { Availability, MountKind, PublishMode } from '#proto';
 import type { Service, ServiceSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
+import { dataWarnings } from './data-warnings.ts';
 
 /** Warnings about valid specs that probably do not do what was intended; one line each. */
 export function serviceWarnings(tx: ReadTransaction, service: Service): readonly string[] {
@@ -30,7 +31,7 @@ export function serviceWarnings(tx: ReadTransaction, service: Service): readonly
     warnings.push(
       `no node has volume ${name}, so tasks wait for it: run 'tsctl volume create ${name}' before you create the service`,
     );
-  return warnings;
+  return [...warnings, ...dataWarnings(tx, service)];
 }
 
 /** Local volumes that must already exist (e.g. external volumes in Compose files) but that no node has. */

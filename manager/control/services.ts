@@ -37,6 +37,7 @@ import { requireDependencies } from './service-dependencies.ts';
 import { requireNoServiceConflict } from './service-networks.ts';
 import { explained, restoredOf } from './revisions.ts';
 import type { Restored } from './revisions.ts';
+import { imageVolumeWarnings } from './data-warnings.ts';
 import { serviceWarnings } from './service-warnings.ts';
 import type { ResolveImages } from './resolve-images.ts';
 import {
@@ -229,7 +230,8 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
       const image = store.readSnapshot();
       const service = findService(image, request.ref);
       const counts = await countTasks(image, service, new Pacer(options.clock, countSlice), signal);
-      return GetServiceResponse.create({ service: redactService(service), counts });
+      const warnings = imageVolumeWarnings(image, service);
+      return GetServiceResponse.create({ service: redactService(service), counts, warnings });
     },
 
     async updateService(request: UpdateServiceRequest, context) {

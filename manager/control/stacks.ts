@@ -21,6 +21,7 @@ import {
   contentOf,
   deployStack,
   findStackRevision,
+  removeLeftVolumes,
   removeStack,
   isSameContent,
   requireRevision,
@@ -196,7 +197,10 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
 
     async removeStack({ ref, removesVolumes, revision }) {
       const result = await store.update((tx) => {
-        const stack = findStack(tx, ref);
+        const left =
+          removesVolumes && revision === undefined ? removeLeftVolumes(tx, ref) : undefined;
+        if (left !== undefined) return { id: '', name: ref, warnings: left };
+        const stack = findStack(tx, ref, removesVolumes);
         requireRevision(stack, revision);
         const warnings = usedByOthers(tx, stack.name, removesVolumes);
         removeStack(tx, stack, removesVolumes, clock.now());

@@ -3,7 +3,9 @@ import { ClusterError } from '#lib';
 import { MountKind, clusterMountsOf, clusterVolumesOf } from '#proto';
 import type { ContainerSpec, Mount, Service, ServiceSpec, TaskSpec, Volume } from '#proto';
 import { invalid } from '#validation';
+import { stackLabel } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
+import { slotMounting } from '../volumes/claims.ts';
 import { isMountedAnywhere } from '../volumes/index.ts';
 import { isGlobal, replicasOf } from '../tasks/service-config.ts';
 import { isOnNode } from '../tasks/task-state.ts';
@@ -38,6 +40,20 @@ export function servicesMounting(tx: ReadTransaction, { id, nodeId, spec }: Volu
     if (isOnNode(task) && task.volumes.some(({ volumeId }) => volumeId === id))
       users.add(task.serviceName);
   return [...users].toSorted();
+}
+
+/** What keeps a volume from being pruned: services that mount it now, after scaling up or after a rollback, and its stack. */
+export function ownersOf(
+  tx: ReadTransaction,
+  volume: Volume,
+): { readonly services: readonly string[]; readonly stack: string } {
+  const { name = '', labels = {} } = volume.spec ?? {};
+  const services = new Set(servicesMounting(tx, volume));
+  for (const service of tx.list('service'))
+    for (const spec of [service.spec, service.previousSpec])
+      if (slotMounting(service, spec, name) !== undefined) services.add(spec?.name ?? service.id);
+  const stack = tx.byName('stack', labels[stackLabel] ?? '')?.name ?? '';
+  return { services: [...services].toSorted(), stack };
 }
 
 /** FAILED_PRECONDITION naming the services. */

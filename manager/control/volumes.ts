@@ -17,7 +17,7 @@ import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import { findNode, findVolume } from './refs.ts';
-import { requireNoLocalVolume, requireUnusedVolume, servicesMounting } from './volume-users.ts';
+import { ownersOf, requireNoLocalVolume, requireUnusedVolume } from './volume-users.ts';
 
 type VolumeHandlers = Pick<
   ControlHandlers,
@@ -64,6 +64,28 @@ export function volumeAfter(tx: ReadTransaction, volume: Volume, spec: VolumeSpe
   return { ...volume, spec: isSameBackup ? spec : withBackupNode(tx, spec) };
 }
 
+function requireNoOwner(tx: ReadTransaction, volume: Volume): void {
+  const { services, stack } = ownersOf(tx, volume);
+  const owner = services[0] ?? stack;
+  if (owner !== '')
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `volume ${volume.spec?.name} belongs to ${owner}`,
+    );
+}
+
+/** A new cluster volume is empty, and mounts of its name no longer reach the local volume. */
+function hiddenLocalWarnings(tx: ReadTransaction, name: string): readonly string[] {
+  const hosts = [...tx.list('node')].flatMap(({ description }) =>
+    description?.volumes.includes(name) === true ? [description.hostname] : [],
+  );
+  if (hosts.length === 0) return [];
+  return [
+    `the new volume is empty, and hides the local volume ${name} on ${hosts.slice(0, 5).join(', ')}:` +
+      ` to use that data, run 'tsctl volume rm ${name}', then 'tsctl volume convert ${name}'`,
+  ];
+}
+
 export function volumeHandlers({ store, random, log }: ControlOptions): VolumeHandlers {
   return {
     async createVolume(request) {
@@ -74,7 +96,9 @@ export function volumeHandlers({ store, random, log }: ControlOptions): VolumeHa
         return id;
       });
       log.info('volume created', { id: result.value, name: spec.name });
-      return CreateVolumeResponse.create({ volume: committed(result, 'volume', result.value) });
+      const volume = committed(result, 'volume', result.value);
+      const warnings = store.view((tx) => hiddenLocalWarnings(tx, spec.name));
+      return CreateVolumeResponse.create({ volume, warnings });
     },
 
     async updateVolume({ ref, version, spec: given }) {
@@ -103,14 +127,15 @@ export function volumeHandlers({ store, random, log }: ControlOptions): VolumeHa
       await store.readBarrier(signal);
       return store.view((tx) => {
         const volume = findVolume(tx, ref);
-        return GetVolumeResponse.create({ volume, services: servicesMounting(tx, volume) });
+        return GetVolumeResponse.create({ volume, ...ownersOf(tx, volume) });
       });
     },
 
-    async removeVolume({ ref }) {
+    async removeVolume({ ref, isPruning }) {
       const { value: id } = await store.update((tx) => {
         const volume = findVolume(tx, ref);
         requireUnusedVolume(tx, volume);
+        if (isPruning) requireNoOwner(tx, volume);
         // The object stays until the nodes have deleted the data.
         if (!volume.isRemoving) tx.update('volume', { ...volume, isRemoving: true });
         return volume.id;

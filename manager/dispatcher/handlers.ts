@@ -9,6 +9,8 @@ import type {
 import { Channel, abortWith } from '../agent-requests/index.ts';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
 import type { BlobFinder } from '../images/index.ts';
+import type { Store } from '../store/types.ts';
+import { nodeDataOf } from '../volumes/node-data.ts';
 import type { SessionInput, SessionLink, SessionPeer } from './agent-session.ts';
 import type { Dispatcher } from './dispatcher.ts';
 
@@ -17,6 +19,7 @@ const sessionQueueMax = 256;
 
 export interface DispatcherHandlerOptions {
   readonly dispatcher: Dispatcher;
+  readonly store: Store;
   readonly work: AgentRequestRouter;
   readonly blobs: Pick<BlobFinder, 'find'>;
   /** host:port of the leader, if known. */
@@ -92,6 +95,13 @@ export function dispatcherHandlers(options: DispatcherHandlerOptions): Dispatche
       nodeIdOf(context);
       if (!dispatcher.isRunning) throw notLeader();
       return work.handle(request, context);
+    },
+
+    async getNodeData(_request, context) {
+      const nodeId = nodeIdOf(context);
+      if (!dispatcher.isRunning) throw notLeader();
+      await options.store.readBarrier(context.signal);
+      return options.store.view((tx) => nodeDataOf(tx, nodeId));
     },
 
     async findBlob(request, context) {

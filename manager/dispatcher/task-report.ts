@@ -100,6 +100,7 @@ export function mergeReport(
     message: printable(report.message),
     error: printable(report.error),
     containers: report.containers.map(withPrintableChecks),
+    imageVolumes: report.imageVolumes.map((path) => printable(path)),
     address: printable(report.address).slice(0, 64),
     localRestarts: report.localRestarts && {
       ...report.localRestarts,

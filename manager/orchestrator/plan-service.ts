@@ -1,5 +1,5 @@
 /** Plans a whole service: which slots it should have, and what each of them needs. */
-import { TaskState } from '#proto';
+import { TaskState, hasVolumePerSlot } from '#proto';
 import type { Service } from '#proto';
 import { divideGlobal, judgeGlobal } from './global.ts';
 import { newTask, runNow } from './new-task.ts';
@@ -54,7 +54,7 @@ function planReplicated(
 ): ServicePlan {
   const { kept, excess, missing, recheckAtMs } = isOrdered(service)
     ? divideOrdered(context, slots, replicasOf(service))
-    : divideReplicated(slots.values(), replicasOf(service));
+    : divideReplicated(slots.values(), replicasOf(service), hasVolumePerSlot(service.spec?.task));
   const steps = excess.map((slot) =>
     stepOf(
       service,

@@ -2,7 +2,7 @@
 import type { Ms } from '#lib';
 import { Availability, NodeState, TaskState } from '#proto';
 import { replaceAfterMs } from '#proto';
-import type { Node, Service, Task } from '#proto';
+import type { Node, Service, Task, TaskSpec } from '#proto';
 import { unreachableDeadlineMs } from '#scheduler';
 import { newTask, runNow } from './new-task.ts';
 import { never } from './plan.ts';
@@ -20,6 +20,7 @@ import {
   isStopped,
   isWanted,
 } from '../tasks/task-state.ts';
+import { unsharedMountsOf } from '../volumes/sole-writer.ts';
 
 /** Maximum time a new task waits for the previous one to stop. */
 const stopWaitMaxMs: Ms = 60_000;
@@ -128,6 +129,11 @@ export function endsAtMs(context: PlanContext, task: Task): Ms {
 function leaseLeftMs(context: PlanContext, node: Node, { spec }: Task): Ms {
   if (spec?.isAtMostOne !== true) return 0;
   return Math.max(0, replaceAfterMs(spec) - (context.downForMs?.(node) ?? Infinity));
+}
+
+/** Whether the task writes to a volume that its predecessor must have left. */
+export function isSoleWriter(context: PlanContext, spec: TaskSpec | undefined): boolean {
+  return unsharedMountsOf(spec, context.isSharedVolume).length > 0;
 }
 
 export function desire(task: Task, state: TaskState, message = ''): Change {
@@ -244,5 +250,8 @@ function runsAtMs(context: PlanContext, task: Task, stopping: readonly Task[]): 
   if (running.length === 0) return delayedMs;
   if ([task, ...running].some(({ spec }) => spec?.isAtMostOne === true))
     return Math.max(...running.map((other) => endsAtMs(context, other)));
+  // A database may take longer than `stopWaitMaxMs` to write its last changes.
+  if (isSoleWriter(context, task.spec))
+    return Math.max(delayedMs, ...running.map((other) => endsAtMs(context, other)));
   return Math.max(delayedMs, pastTime(createdAtMs(task), nowMs)) + stopWaitMaxMs;
 }

@@ -2,6 +2,7 @@
 import type { Ms, Random } from '#lib';
 import type { JobStatus, Node, Service, Task, TaskState } from '#proto';
 import type { DisruptionBudgets } from '../disruption/index.ts';
+import type { IsSharedVolume } from '../volumes/sole-writer.ts';
 import type { VolumeVerdict } from '../volumes/task-verdict.ts';
 
 /** Everything a decision may depend on, apart from the service and its tasks. */
@@ -14,6 +15,8 @@ export interface PlanContext {
   replaceAtMs(node: Node): Ms;
   /** Whether the task's volumes make it leave its node or hold it there; omitted: no task has volumes. */
   readonly volumeVerdict?: (task: Task) => VolumeVerdict;
+  /** Omitted: no volume is shared. */
+  readonly isSharedVolume?: IsSharedVolume;
   /** How long this leader has seen the node as DOWN; default: long enough. */
   downForMs?(node: Node): Ms;
   /** Limits how many tasks leave drained nodes; planned stops are deducted. */

@@ -3,7 +3,7 @@ import type { Service } from '#proto';
 import { newTask, runNow } from './new-task.ts';
 import { stepOf } from './plan.ts';
 import type { Change, Step, PlanContext } from './plan.ts';
-import { desire, mayStillRun } from './plan-slot.ts';
+import { desire, isSoleWriter, mayStillRun } from './plan-slot.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
 import { isWanted } from '../tasks/task-state.ts';
@@ -20,7 +20,7 @@ export interface Replacement {
 
 /**
  * Replaces the task of a slot: stop-first stops the old one before the new one starts, start-first
- * after.
+ * after. A task that writes to a volume that is not shared is always replaced stop-first.
  */
 export function replaceSlot(
   context: PlanContext,
@@ -29,7 +29,8 @@ export function replaceSlot(
   { order, message, restartCount, movedFromNodeId = '' }: Replacement,
 ): Step {
   const members = membersOf(slot);
-  const isStartFirst = order === UpdateOrder.START_FIRST;
+  const isStartFirst =
+    order === UpdateOrder.START_FIRST && !isSoleWriter(context, service.spec?.task);
   const changes: Change[] = isStartFirst
     ? []
     : members.filter(isWanted).map((task) => desire(task, TaskState.SHUTDOWN, message));

@@ -16,14 +16,23 @@ export interface ReplicatedSlots {
   readonly recheckAtMs: Ms;
 }
 
-/** Compares the slots with the number of replicas. */
-export function divideReplicated(slots: Iterable<Slot>, replicas: number): ReplicatedSlots {
+/**
+ * Compares the slots with the number of replicas. `hasSlotData`: each slot has its own volume, so the highest
+ * numbers are removed, and the data in use is always that of the first slots.
+ */
+export function divideReplicated(
+  slots: Iterable<Slot>,
+  replicas: number,
+  hasSlotData: boolean,
+): ReplicatedSlots {
   const present = [...slots].filter((slot) => isFilled(slot));
   if (present.length <= replicas) {
     const missing = lowestFree(present, replicas - present.length);
     return { kept: present, excess: [], missing, recheckAtMs: never };
   }
-  const ranked = rankForRemoval(present);
+  const ranked = hasSlotData
+    ? present.toSorted((a, b) => b.number - a.number)
+    : rankForRemoval(present);
   const excess = ranked.slice(0, present.length - replicas);
   const gone = new Set(excess);
   const kept = present.filter((slot) => !gone.has(slot));

@@ -25,6 +25,7 @@ import { isFilled, slotKeyOf } from '../tasks/slot.ts';
 import { TaskIndex } from './task-index.ts';
 import { isRunning, stateOf } from '../tasks/task-state.ts';
 import { isLeaving } from '../volumes/location.ts';
+import { sharedVolumesIn } from '../volumes/sole-writer.ts';
 import { volumeVerdict } from '../volumes/task-verdict.ts';
 import { isUpdatePaused, isUpdating } from '../tasks/update-state.ts';
 import { DelayQueue } from '../loops/delay-queue.ts';
@@ -324,6 +325,7 @@ export class ServiceOrchestrator implements LeaderLoop {
       replaceAtMs: (node) => this.#nodes.replaceAtMs(node),
       downForMs: (node) => this.#nodes.downForMs(node),
       budgets: DisruptionBudgets.of(tx),
+      isSharedVolume: sharedVolumesIn(tx),
       volumeVerdict: (task) => volumeVerdict(tx, task),
     };
   }

@@ -18,6 +18,7 @@ import type { PlanContext } from '../orchestrator/plan.ts';
 import { desire } from '../orchestrator/plan-slot.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import { replaceSlot } from '../orchestrator/replace-slot.ts';
+import { sharedVolumesIn } from '../volumes/sole-writer.ts';
 import { updateConfigOf } from '../tasks/service-config.ts';
 import { bySuccession, slotKeyOf } from '../tasks/slot.ts';
 import { isRunning, isWanted } from '../tasks/task-state.ts';
@@ -173,6 +174,7 @@ export class Rebalancer implements LeaderLoop {
       nodes: () => tx.list('node'),
       replaceAtMs: () => Infinity,
       budgets: DisruptionBudgets.of(tx),
+      isSharedVolume: sharedVolumesIn(tx),
     });
     let count = 0;
     await store.batch(moves, (tx, move) => {

@@ -144,7 +144,9 @@ class StackWriter {
     this.#requireOwn('volume', spec.name, present.spec?.labels);
     // A schedule that was set manually is kept.
     const backup = spec.backup ?? present.spec?.backup;
-    const next = volumeAfter(this.#tx, present, { ...spec, backup });
+    // Likewise. Compose files declare it on the mounts.
+    const isShared = spec.isShared || present.spec?.isShared === true;
+    const next = volumeAfter(this.#tx, present, { ...spec, backup, isShared });
     if (isSame(next.spec, present.spec)) return UNCHANGED;
     this.#tx.update('volume', next);
     return UPDATED;

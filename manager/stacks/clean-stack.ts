@@ -249,6 +249,36 @@ export function usedByOthers(
   for (const network of tx.list('network'))
     if (isOfStack(network, stack))
       note('network', network.spec?.name ?? '', tx.byIndex('service', 'network', network.id));
+  for (const volume of removesVolumes ? volumesOfStack(tx, stack) : []) {
+    const users = servicesMounting(tx, volume).flatMap((name) => tx.serviceByName(name) ?? []);
+    note('volume', volume.spec?.name ?? '', users);
+  }
+  return lines;
+}
+
+const volumesOfStack = (tx: ReadTransaction, stack: string): readonly Volume[] =>
+  [...tx.list('volume')].filter((volume) => !volume.isRemoving && isOfStack(volume, stack));
+
+/**
+ * Removes the volumes that the removal of a stack has kept, and returns a line for each that stays. Undefined if the
+ * stack exists, or has left none.
+ */
+export function removeLeftVolumes(
+  tx: WriteTransaction,
+  stack: string,
+): readonly string[] | undefined {
+  const volumes = tx.byName('stack', stack) === undefined ? volumesOfStack(tx, stack) : [];
+  if (volumes.length === 0) return undefined;
+  const lines: string[] = [];
+  let changes = 0;
+  for (const volume of volumes) {
+    const [user] = servicesMounting(tx, volume);
+    if (user !== undefined)
+      lines.push(`volume ${volume.spec?.name ?? ''} stays, because it is in use by ${user}`);
+    else if (++changes <= changesPerStep) tx.update('volume', { ...volume, isRemoving: true });
+  }
+  if (changes > changesPerStep)
+    lines.push(`${changes - changesPerStep} more volumes are left: run the command again`);
   return lines;
 }
 

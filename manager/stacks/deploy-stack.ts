@@ -22,6 +22,7 @@ import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { leftByRollback } from './clean-stack.ts';
 import { deployedService } from './deployment-outcome.ts';
+import { requireNoRenamedWriter } from './renamed-writers.ts';
 import { serviceDigests } from './stack-images.ts';
 import {
   addRevision,
@@ -138,6 +139,8 @@ export function deployStack(
     ...left.map((one) => one.spec?.name ?? '').filter(isLeft),
     ...(isPruning ? withPortConflicts(left, spec.services) : []),
   ]);
+  const staying = left.filter((one) => !removed.has(one.spec?.name ?? ''));
+  requireNoRenamedWriter(tx, spec.services, staying);
   const changes = applyStack(
     tx,
     {

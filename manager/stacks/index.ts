@@ -2,7 +2,7 @@
  * Stacks: services deployed as one, with what they need. Owns the tables `stack` and `stackRevision`.
  */
 export { removeListed, servicesOfStack } from './apply-stack.ts';
-export { removeStack, usedByOthers } from './clean-stack.ts';
+export { removeLeftVolumes, removeStack, usedByOthers } from './clean-stack.ts';
 export { deployStack, requireRevision, restoreRevision } from './deploy-stack.ts';
 export { withKeptFiles } from './kept-files.ts';
 export { stackImagesToResolve } from './stack-images.ts';

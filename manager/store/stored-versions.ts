@@ -51,6 +51,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'ContainerSpec.preStop': 2,
   'VolumeBackupPolicy.secret': 2,
   'VolumeBackupPolicy.url': 2,
+  'Mount.isShared': 3,
+  'VolumeSpec.isShared': 3,
 };
 
 /** Set by the cluster itself, in fields of stored objects: omitted below this cluster version. */
@@ -82,6 +84,7 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'StackDeployment.removesFailed',
   'StackRevision.keepsLeft',
   'TaskStatus.localRestarts',
+  'TaskStatus.imageVolumes',
 ]);
 
 /** Not checked: copies of specs that were checked when the user set them. */

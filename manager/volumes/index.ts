@@ -6,6 +6,8 @@
  * |---|---|
  * | `assign-volumes.ts` | assigns a new volume to its first task's node |
  * | `claims.ts` | finds the service and the slot that a volume belongs to |
+ * | `sole-writer.ts` | tells which mounts only one task may write to at a time |
+ * | `node-data.ts` | tells what the cluster loses with a node |
  * | `location.ts` | tells the scheduler where the tasks of a volume can run |
  * | `plan-volume.ts` | decides the next step of a move, loss or removal |
  * | `volume-mover.ts` | runs these steps |

@@ -2103,15 +2103,18 @@ export const RemoveNodeRequest: MessageCodec<RemoveNodeRequest> = {
 };
 
 export interface RemoveNodeResponse {
+  readonly warnings: readonly string[];
 }
 export const RemoveNodeResponse: MessageCodec<RemoveNodeResponse> = {
   typeName: 'tessera.v1.RemoveNodeResponse',
   fields: [
+    { name: 'warnings', number: 1, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { ...init };
+    return { warnings: [], ...init };
   },
   write(m, w) {
+    for (const v of m.warnings) w.uint32(10).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -2124,6 +2127,9 @@ export const RemoveNodeResponse: MessageCodec<RemoveNodeResponse> = {
     while (r.pos < end) {
       const tag = r.uint32();
       switch (tag >>> 3) {
+        case 1:
+          m.warnings.push(r.string());
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -2421,19 +2427,22 @@ export const GetServiceRequest: MessageCodec<GetServiceRequest> = {
 export interface GetServiceResponse {
   readonly service?: Service | undefined;
   readonly counts?: ServiceCounts | undefined;
+  readonly warnings: readonly string[];
 }
 export const GetServiceResponse: MessageCodec<GetServiceResponse> = {
   typeName: 'tessera.v1.GetServiceResponse',
   fields: [
     { name: 'service', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Service as MessageCodec<never> },
     { name: 'counts', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => ServiceCounts as MessageCodec<never> },
+    { name: 'warnings', number: 40, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { ...init };
+    return { warnings: [], ...init };
   },
   write(m, w) {
     if (m.service !== undefined) Service.write(m.service, w.uint32(10).fork()).ldelim();
     if (m.counts !== undefined) ServiceCounts.write(m.counts, w.uint32(18).fork()).ldelim();
+    for (const v of m.warnings) w.uint32(322).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -2451,6 +2460,9 @@ export const GetServiceResponse: MessageCodec<GetServiceResponse> = {
           break;
         case 2:
           m.counts = ServiceCounts.read(r, r.uint32() + r.pos);
+          break;
+        case 40:
+          m.warnings.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -4748,17 +4760,20 @@ export const CreateVolumeRequest: MessageCodec<CreateVolumeRequest> = {
 
 export interface CreateVolumeResponse {
   readonly volume?: Volume | undefined;
+  readonly warnings: readonly string[];
 }
 export const CreateVolumeResponse: MessageCodec<CreateVolumeResponse> = {
   typeName: 'tessera.v1.CreateVolumeResponse',
   fields: [
     { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+    { name: 'warnings', number: 2, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { ...init };
+    return { warnings: [], ...init };
   },
   write(m, w) {
     if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
+    for (const v of m.warnings) w.uint32(18).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -4773,6 +4788,9 @@ export const CreateVolumeResponse: MessageCodec<CreateVolumeResponse> = {
       switch (tag >>> 3) {
         case 1:
           m.volume = Volume.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.warnings.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -5007,19 +5025,22 @@ export const GetVolumeRequest: MessageCodec<GetVolumeRequest> = {
 export interface GetVolumeResponse {
   readonly volume?: Volume | undefined;
   readonly services: readonly string[];
+  readonly stack: string;
 }
 export const GetVolumeResponse: MessageCodec<GetVolumeResponse> = {
   typeName: 'tessera.v1.GetVolumeResponse',
   fields: [
     { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
     { name: 'services', number: 2, type: 'string', shape: 'list' },
+    { name: 'stack', number: 40, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { services: [], ...init };
+    return { services: [], stack: '', ...init };
   },
   write(m, w) {
     if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
     for (const v of m.services) w.uint32(18).string(v);
+    if (m.stack !== '') w.uint32(322).string(m.stack);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -5038,6 +5059,9 @@ export const GetVolumeResponse: MessageCodec<GetVolumeResponse> = {
         case 2:
           m.services.push(r.string());
           break;
+        case 40:
+          m.stack = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -5052,17 +5076,20 @@ export const GetVolumeResponse: MessageCodec<GetVolumeResponse> = {
 
 export interface RemoveVolumeRequest {
   readonly ref: string;
+  readonly isPruning: boolean;
 }
 export const RemoveVolumeRequest: MessageCodec<RemoveVolumeRequest> = {
   typeName: 'tessera.v1.RemoveVolumeRequest',
   fields: [
     { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'isPruning', number: 40, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { ref: '', ...init };
+    return { ref: '', isPruning: false, ...init };
   },
   write(m, w) {
     if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.isPruning !== false) w.uint32(320).bool(m.isPruning);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -5077,6 +5104,9 @@ export const RemoveVolumeRequest: MessageCodec<RemoveVolumeRequest> = {
       switch (tag >>> 3) {
         case 1:
           m.ref = r.string();
+          break;
+        case 40:
+          m.isPruning = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -8640,6 +8670,92 @@ export const OpenExecResponse: MessageCodec<OpenExecResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return OpenExecResponse.read(r, r.len);
+  },
+};
+
+export interface GetNodeDataRequest {
+}
+export const GetNodeDataRequest: MessageCodec<GetNodeDataRequest> = {
+  typeName: 'tessera.v1.GetNodeDataRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GetNodeDataRequest.write, m);
+  },
+  read(r, end) {
+    const m = GetNodeDataRequest.create() as Mutable<GetNodeDataRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GetNodeDataRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GetNodeDataRequest.read(r, r.len);
+  },
+};
+
+export interface NodeData {
+  readonly volumes: readonly string[];
+  readonly keptVolumes: readonly string[];
+  readonly localVolumes: readonly string[];
+}
+export const NodeData: MessageCodec<NodeData> = {
+  typeName: 'tessera.v1.NodeData',
+  fields: [
+    { name: 'volumes', number: 1, type: 'string', shape: 'list' },
+    { name: 'keptVolumes', number: 2, type: 'string', shape: 'list' },
+    { name: 'localVolumes', number: 3, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { volumes: [], keptVolumes: [], localVolumes: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.volumes) w.uint32(10).string(v);
+    for (const v of m.keptVolumes) w.uint32(18).string(v);
+    for (const v of m.localVolumes) w.uint32(26).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(NodeData.write, m);
+  },
+  read(r, end) {
+    const m = NodeData.create() as Mutable<NodeData>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumes.push(r.string());
+          break;
+        case 2:
+          m.keptVolumes.push(r.string());
+          break;
+        case 3:
+          m.localVolumes.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as NodeData;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return NodeData.read(r, r.len);
   },
 };
 
@@ -12430,15 +12546,18 @@ export const LeaveRequest: MessageCodec<LeaveRequest> = {
 };
 
 export interface LeaveResponse {
+  readonly warnings: readonly string[];
 }
 export const LeaveResponse: MessageCodec<LeaveResponse> = {
   typeName: 'tessera.v1.LeaveResponse',
   fields: [
+    { name: 'warnings', number: 1, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { ...init };
+    return { warnings: [], ...init };
   },
   write(m, w) {
+    for (const v of m.warnings) w.uint32(10).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -12451,6 +12570,9 @@ export const LeaveResponse: MessageCodec<LeaveResponse> = {
     while (r.pos < end) {
       const tag = r.uint32();
       switch (tag >>> 3) {
+        case 1:
+          m.warnings.push(r.string());
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -15045,6 +15167,7 @@ export interface VolumeSpec {
   readonly driver: string;
   readonly options: Readonly<Record<string, string>>;
   readonly backup?: VolumeBackupPolicy | undefined;
+  readonly isShared: boolean;
 }
 export const VolumeSpec: MessageCodec<VolumeSpec> = {
   typeName: 'tessera.v1.VolumeSpec',
@@ -15054,9 +15177,10 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
     { name: 'driver', number: 3, type: 'string', shape: 'one' },
     { name: 'options', number: 4, type: 'string', shape: 'map' },
     { name: 'backup', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackupPolicy as MessageCodec<never> },
+    { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { name: '', labels: {}, driver: '', options: {}, ...init };
+    return { name: '', labels: {}, driver: '', options: {}, isShared: false, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -15074,6 +15198,7 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
       e.ldelim();
     }
     if (m.backup !== undefined) VolumeBackupPolicy.write(m.backup, w.uint32(42).fork()).ldelim();
+    if (m.isShared !== false) w.uint32(320).bool(m.isShared);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15100,6 +15225,9 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
           break;
         case 5:
           m.backup = VolumeBackupPolicy.read(r, r.uint32() + r.pos);
+          break;
+        case 40:
+          m.isShared = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -17826,6 +17954,7 @@ export interface Mount {
   readonly tmpfsMode: number;
   readonly isExisting: boolean;
   readonly isCopyDisabled: boolean;
+  readonly isShared: boolean;
 }
 export const Mount: MessageCodec<Mount> = {
   typeName: 'tessera.v1.Mount',
@@ -17838,9 +17967,10 @@ export const Mount: MessageCodec<Mount> = {
     { name: 'tmpfsMode', number: 6, type: 'uint32', shape: 'one' },
     { name: 'isExisting', number: 7, type: 'bool', shape: 'one' },
     { name: 'isCopyDisabled', number: 8, type: 'bool', shape: 'one' },
+    { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, ...init };
+    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, isShared: false, ...init };
   },
   write(m, w) {
     if (m.kind !== 0) w.uint32(8).int32(m.kind);
@@ -17851,6 +17981,7 @@ export const Mount: MessageCodec<Mount> = {
     if (m.tmpfsMode !== 0) w.uint32(48).uint32(m.tmpfsMode);
     if (m.isExisting !== false) w.uint32(56).bool(m.isExisting);
     if (m.isCopyDisabled !== false) w.uint32(64).bool(m.isCopyDisabled);
+    if (m.isShared !== false) w.uint32(320).bool(m.isShared);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -17886,6 +18017,9 @@ export const Mount: MessageCodec<Mount> = {
           break;
         case 8:
           m.isCopyDisabled = r.bool();
+          break;
+        case 40:
+          m.isShared = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -18954,6 +19088,7 @@ export interface TaskStatus {
   readonly address: string;
   readonly ports: readonly PortConfig[];
   readonly runningAtMs: number;
+  readonly imageVolumes: readonly string[];
   readonly localRestarts?: LocalRestarts | undefined;
 }
 export const TaskStatus: MessageCodec<TaskStatus> = {
@@ -18967,10 +19102,11 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     { name: 'address', number: 6, type: 'string', shape: 'one' },
     { name: 'ports', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => PortConfig as MessageCodec<never> },
     { name: 'runningAtMs', number: 8, type: 'uint64', shape: 'one' },
+    { name: 'imageVolumes', number: 40, type: 'string', shape: 'list' },
     { name: 'localRestarts', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => LocalRestarts as MessageCodec<never> },
   ],
   create(init) {
-    return { state: 0, changedAtMs: 0, message: '', error: '', containers: [], address: '', ports: [], runningAtMs: 0, ...init };
+    return { state: 0, changedAtMs: 0, message: '', error: '', containers: [], address: '', ports: [], runningAtMs: 0, imageVolumes: [], ...init };
   },
   write(m, w) {
     if (m.state !== 0) w.uint32(8).int32(m.state);
@@ -18981,6 +19117,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     if (m.address !== '') w.uint32(50).string(m.address);
     for (const v of m.ports) PortConfig.write(v, w.uint32(58).fork()).ldelim();
     if (m.runningAtMs !== 0) w.uint32(64).uint64(safe(m.runningAtMs, 'runningAtMs'));
+    for (const v of m.imageVolumes) w.uint32(322).string(v);
     if (m.localRestarts !== undefined) LocalRestarts.write(m.localRestarts, w.uint32(242).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -19017,6 +19154,9 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
           break;
         case 8:
           m.runningAtMs = toSafe(r.uint64(), 'runningAtMs');
+          break;
+        case 40:
+          m.imageVolumes.push(r.string());
           break;
         case 30:
           m.localRestarts = LocalRestarts.read(r, r.uint32() + r.pos);
@@ -24100,6 +24240,7 @@ export const DispatcherService = {
   session: method('/tessera.v1.Dispatcher/Session', true, true, AgentMessage, ManagerMessage),
   work: method('/tessera.v1.Dispatcher/Work', true, true, WorkUp, WorkDown),
   findBlob: method('/tessera.v1.Dispatcher/FindBlob', false, false, FindBlobRequest, FindBlobResponse),
+  getNodeData: method('/tessera.v1.Dispatcher/GetNodeData', false, false, GetNodeDataRequest, NodeData),
 } as const;
 
 export const LocalService = {

@@ -51,6 +51,7 @@ export class LeanManagers {
         }),
         dispatcher: dispatcherHandlers({
           dispatcher,
+          store,
           work,
           blobs: { find: () => Promise.resolve(FindBlobResponse.create()) },
           leaderAddress: () => address,

@@ -9,6 +9,7 @@ import {
   TaskState,
   TaskVolume,
 } from '#proto';
+import type { Task } from '#proto';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 const { REJECTED, RUNNING, SHUTDOWN } = TaskState;
@@ -77,4 +78,47 @@ test('storage that the host has mounted is unmounted after its last task, even i
   await world.reaches('d', REJECTED);
   await clock.advance(1_000);
   t.is(mounted.size, 0, 'the only task could not be attached');
+});
+
+const writer = (id: string, source: string): Task => {
+  const mounts = [Mount.create({ kind: MountKind.VOLUME, source, target: '/data' })];
+  const main = ContainerSpec.create({ image: 'web:1', mounts, env: ['SIM_STOP_AFTER_MS=5000'] });
+  return assigned(id, { spec: TaskSpec.create({ containers: [main] }) });
+};
+
+for (const how of ['told to stop', 'no longer assigned', 'unknown after a crash'])
+  test(`a task does not start while one that is ${how} still writes to its volume`, async (t) => {
+    const world = new AgentWorld();
+    await world.begin();
+    const { manager } = world;
+    manager.assign([writer('old', 'data')]);
+    await world.reaches('old', RUNNING);
+    if (how === 'unknown after a crash') await world.crash();
+    if (how === 'told to stop') manager.desire('old', SHUTDOWN);
+    else manager.assign([], ['old']);
+    manager.assign([writer('new', 'data'), writer('other', 'logs')]);
+    if (how === 'unknown after a crash') {
+      await world.storage.clear();
+      world.restart();
+    } else await world.reaches('other', RUNNING);
+    await world.until('it waits', () =>
+      /stopping task that still writes to volume data/.test(
+        manager.statuses.get('new')?.error ?? '',
+      ),
+    );
+    await world.until('it starts', () => world.container('new')?.phase === 'running');
+    t.not(world.container('old')?.phase, 'running');
+    await world.reaches('new', RUNNING);
+    t.is(manager.statuses.get('new')?.error, '');
+  });
+
+test('a task reports the VOLUME paths of its image that have no mount', async (t) => {
+  const world = new AgentWorld();
+  const { images } = world.runtime;
+  const { configOf } = images;
+  images.configOf = (name) => ({ ...configOf(name), volumes: ['/data', '/cache'] });
+  await world.begin();
+  world.manager.assign([writer('a', 'data')]);
+  await world.reaches('a', RUNNING);
+  t.deepEqual(world.manager.statuses.get('a')?.imageVolumes, ['/cache']);
 });

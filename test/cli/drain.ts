@@ -1,6 +1,13 @@
 import test from 'ava';
 import { Availability, ControlService, GetNodeResponse, GetServiceResponse } from '#proto';
-import { ListNodesResponse, ListTasksResponse } from '#proto';
+import {
+  ListNodesResponse,
+  ListTasksResponse,
+  ListVolumesResponse,
+  Mount,
+  MountKind,
+} from '#proto';
+import { ContainerSpec, TaskSpec, TaskStatus, Volume, VolumeSpec } from '#proto';
 import { NodeSpec, NodeState, TaskState, UpdateNodeResponse } from '#proto';
 import type { Node, Task } from '#proto';
 import { whyLeft } from '#cli/node/drain';
@@ -14,7 +21,9 @@ const { PENDING, RUNNING, SHUTDOWN } = TaskState;
 /** A cluster of one node. `tasksAt` returns its tasks for the first, second ... query. */
 class Cluster {
   node: Node;
-  looks = 0;
+  /** The drain looks once before it begins. */
+  looks = -1;
+  volumesAt: (look: number) => readonly Volume[] = () => [];
   readonly daemon: FakeDaemon;
 
   constructor(
@@ -30,6 +39,9 @@ class Cluster {
         return UpdateNodeResponse.create({ node: this.node });
       })
       .on(ControlService.listNodes, () => ListNodesResponse.create({ nodes: [this.node] }))
+      .on(ControlService.listVolumes, () =>
+        ListVolumesResponse.create({ volumes: this.volumesAt(this.looks) }),
+      )
       .on(ControlService.getService, () =>
         GetServiceResponse.create({ service: aServiceOf('web') }),
       )
@@ -218,4 +230,51 @@ test('the reason for a remaining task names the disruption budget and the unavai
     whyLeft(web(1), node, context(1, web(1), web(2))),
     'blocked by the disruption budget of its service (--max-unavailable 1)',
   );
+});
+
+const volumeOn = (nodeId: string): Volume =>
+  Volume.create({ id: 'v1', nodeId, spec: VolumeSpec.create({ name: 'db' }) });
+
+test('drain --wait succeeds only when the data has left too', async (t) => {
+  const cluster = new Cluster(ACTIVE, (look) => (look < 2 ? [web(1)] : []));
+  cluster.volumesAt = (look) => [volumeOn(look < 5 ? 'host2' : 'host3')];
+  const args = ['node', 'drain', 'host2', '--wait', '--timeout', '10s'];
+  const { code, out } = await tsctl(cluster.daemon, args);
+  t.is(code, 0);
+  t.deepEqual(out.split('\n').slice(1, -1), [
+    'host2: 1 task left (web.1), 1 volume left (db)',
+    'host2: 1 volume left (db)',
+    'host2: empty',
+  ]);
+  cluster.volumesAt = () => [volumeOn('host2')];
+  const stuck = await tsctl(cluster.daemon, args);
+  t.is(stuck.code, 1);
+  t.regex(stuck.err, /volume db is still on host2: no other node .*\n.*volumes left on host2/);
+  const stop = new AbortController();
+  cluster.volumesAt = () => {
+    stop.abort();
+    return [volumeOn('host2')];
+  };
+  t.is((await tsctl(cluster.daemon, args, { signal: stop.signal })).code, 1);
+});
+
+test('a drain names the data that does not follow its task', async (t) => {
+  const mounts = [
+    Mount.create({ kind: MountKind.VOLUME, source: 'files' }),
+    Mount.create({ kind: MountKind.BIND, source: '/srv/pg' }),
+    Mount.create({ kind: MountKind.BIND, source: '/etc/ssl', isReadOnly: true }),
+    Mount.create({ kind: MountKind.CLUSTER, source: 'db' }),
+  ];
+  const spec = TaskSpec.create({ containers: [ContainerSpec.create({ mounts })] });
+  const status = TaskStatus.create({ state: RUNNING, imageVolumes: ['/data'] });
+  const cluster = new Cluster(ACTIVE, () =>
+    [1, 0].map((slot) => ({ ...web(1), slot, spec, status })),
+  );
+  const { err } = await tsctl(cluster.daemon, ['node', 'drain', 'host2']);
+  t.deepEqual(err.replaceAll('tsctl: warning: ', '').split('\n'), [
+    "web.1 leaves its data in local volume files behind on host2: 'tsctl volume convert --node host2 files' makes it follow",
+    'web.1 leaves its data in /srv/pg behind on host2',
+    'web.1 loses its data in /data, a VOLUME of its image with nothing mounted on it',
+    '',
+  ]);
 });

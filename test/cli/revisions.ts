@@ -54,7 +54,7 @@ test('diff compares the previous revision with the current one, or any two', asy
 test('rollback --to names the revision in a way that older managers reject', async (t) => {
   const service = Service.create({ id: 's1', spec: ServiceSpec.create({ name: 'web' }) });
   const own = daemon()
-    .on(ControlService.getService, () => ({ service, counts: undefined }))
+    .on(ControlService.getService, () => ({ service, counts: undefined, warnings: [] }))
     .on(ControlService.updateService, () => UpdateServiceResponse.create({ service }));
   await tsctl(own, ['service', 'rollback', 'web', '--to', '2', '--detach']);
   t.like(own.requests.at(-1)?.request, { toRevision: 2, rollback: false, spec: undefined });

@@ -33,6 +33,10 @@ export class SimulatedFiles implements HostFiles {
     return Promise.resolve([...this.volumes].toSorted());
   }
 
+  hasClusterVolumes(): Promise<boolean> {
+    return Promise.resolve(!this.clusterVolumes.isEmpty);
+  }
+
   anonymousVolume(taskId: string, key: string): Promise<string> {
     this.#tasks.add(taskId);
     return Promise.resolve(`/tasks/${taskId}/volumes/${key.replaceAll('/', '_')}`);

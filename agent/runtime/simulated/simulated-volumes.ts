@@ -46,6 +46,10 @@ export class SimulatedVolumes implements ClusterVolumes {
     if (held !== undefined) this.#held.set(volumeId, { ...held, data });
   }
 
+  get isEmpty(): boolean {
+    return this.#held.size === 0;
+  }
+
   isPaused(pid: number): boolean {
     return this.pausedPids.has(pid);
   }

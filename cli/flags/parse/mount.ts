@@ -22,7 +22,7 @@ const longNames: Readonly<Record<string, string>> = {
 };
 
 const fields = [
-  ...['type', 'source', 'target', 'readonly', 'existing', 'volume-nocopy'],
+  ...['type', 'source', 'target', 'readonly', 'shared', 'existing', 'volume-nocopy'],
   ...['tmpfs-size', 'tmpfs-mode'],
 ];
 
@@ -48,6 +48,8 @@ export function parseMount(flag: string, text: string): Mount {
     const name = longNames[key] ?? key;
     if (name === 'readonly')
       mount = { ...mount, isReadOnly: parseBoolean(`${flag} ${key}`, value) };
+    else if (name === 'shared')
+      mount = { ...mount, isShared: parseBoolean(`${flag} ${key}`, value) };
     else if (name === 'existing')
       mount = { ...mount, isExisting: parseBoolean(`${flag} ${key}`, value) };
     else if (name === 'volume-nocopy')
@@ -70,6 +72,8 @@ export function parseMount(flag: string, text: string): Mount {
   if (isNamed && mount.source === '') throw wrong('source is missing');
   if (mount.isExisting && (!isVolume(mount) || mount.source === ''))
     throw wrong('existing requires a named volume');
+  if (mount.isShared && mount.source === '')
+    throw wrong('shared requires a named volume or type=bind');
   if (mount.isCopyDisabled && !isVolume(mount)) throw wrong('volume-nocopy requires type=volume');
   if (mount.kind === MountKind.TMPFS && mount.source !== '')
     throw wrong('source cannot be used with type=tmpfs');

@@ -10,10 +10,14 @@ import type { BackupOptions } from '../../volume/backup-flags.ts';
 import type { Context } from './context.ts';
 import { attribute, located } from './extension.ts';
 
-const fields = ['backup-every', 'backup-keep', 'backup-to', 'backup-secret'];
+/** `shared` is read with the mounts. */
+export const volumeFields = ['backup-every', 'backup-keep', 'backup-to', 'backup-secret', 'shared'];
 
-export const hasExtension = (volume: ComposeVolume): boolean =>
-  volume[attribute] !== undefined && volume[attribute] !== null;
+/** Whether it has any field for backups. */
+export function hasExtension({ [attribute]: given }: ComposeVolume): boolean {
+  if (given === undefined || given === null) return false;
+  return typeof given !== 'object' || Object.keys(given).join() !== 'shared';
+}
 
 /** As written: the name of a secret in the file or in the cluster. */
 export function backupSecretOf({ [attribute]: given }: ComposeVolume): string | undefined {
@@ -30,7 +34,7 @@ export function backupsOf(
   if (!hasExtension(volume)) return undefined;
   const at = `volumes.${key}.${attribute}`;
   return located(at, () => {
-    const given = parseYaml(at, stringify(volume[attribute])).fields(fields);
+    const given = parseYaml(at, stringify(volume[attribute])).fields(volumeFields);
     const options: BackupOptions = Object.fromEntries(
       [...given].map(([field, value]) => [optionKey(`--${field}`), value.text()]),
     );

@@ -7,6 +7,7 @@ import { boundOf } from './binds.ts';
 import type { Bound } from './binds.ts';
 import { refused } from './context.ts';
 import type { ServiceContext } from './context.ts';
+import { isSharedMount } from './shared-mounts.ts';
 import { isLocalVolume } from './volumes.ts';
 
 const none: Bound = { mounts: [], configs: [] };
@@ -82,6 +83,12 @@ function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Boun
   }
 }
 
+function withSharing(context: ServiceContext, at: string, mount: ComposeMount): Bound {
+  const bound = mountOf(context, at, mount);
+  if (!isSharedMount(context, at, mount)) return bound;
+  return { ...bound, mounts: bound.mounts.map((one) => ({ ...one, isShared: true })) };
+}
+
 /** "/run", "/run:size=64m,mode=1777". */
 function shortTmpfs({ key, warnings }: ServiceContext, text: string, index: number): Mount {
   const at = `services.${key}.tmpfs[${index}]`;
@@ -116,8 +123,8 @@ export function mountsOf(context: ServiceContext): Bound {
   const targets = new Set(volumes.map(({ target }) => target));
   const others = borrowed(context).filter(({ target }) => !targets.has(target));
   const bound = [
-    ...changeAll(volumes, (mount, at) => mountOf(context, `volumes[${at}]`, mount)),
-    ...others.map((mount) => mountOf(context, 'volumes_from', mount)),
+    ...changeAll(volumes, (mount, at) => withSharing(context, `volumes[${at}]`, mount)),
+    ...others.map((mount) => withSharing(context, 'volumes_from', mount)),
   ];
   const sharedMemory = shm === undefined ? [] : [tmpfs('/dev/shm', Number(shm), 0o1777)];
   return {

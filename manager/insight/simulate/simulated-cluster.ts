@@ -231,6 +231,7 @@ export class SimulatedCluster {
       replaceAtMs: ({ id }) => (held.has(id) ? Infinity : 0),
       // Budgets limit how fast tasks move, not where they end up.
       budgets: { allows: () => true, take: () => undefined },
+      isSharedVolume: (name) => this.#volumes.isShared(name),
     };
   }
 

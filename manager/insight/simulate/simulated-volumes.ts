@@ -15,6 +15,7 @@ export class SimulatedVolumes {
   readonly #movesData: boolean;
   /** Names of volumes that every node can mount. */
   readonly #anywhere = new Set<string>();
+  readonly #shared = new Map<string, boolean>();
 
   constructor(view: ClusterView, nodeOf: NodeOf, movesData: boolean) {
     this.#view = view;
@@ -27,6 +28,11 @@ export class SimulatedVolumes {
     const isPinned = !this.#movesData || isLost(volume, this.#nodeOf);
     this.#view.volumes.set(name, isPinned ? volumeLocation(volume, this.#nodeOf) : undefined);
     if (isMountedAnywhere(volume)) this.#anywhere.add(name);
+    this.#shared.set(name.toLowerCase(), volume.spec?.isShared === true);
+  }
+
+  isShared(name: string): boolean {
+    return this.#shared.get(name.toLowerCase()) === true;
   }
 
   /** Pins the task's unused volumes to the node; false if another task in the same pass pinned one elsewhere. */

@@ -62,7 +62,7 @@ async function workServer(t: ExecutionContext, work: Handlers['work']): Promise<
   const missing = () => {
     throw new ClusterError('UNIMPLEMENTED', 'not part of this test');
   };
-  const whole: Handlers = { session: missing, findBlob: missing, work };
+  const whole: Handlers = { session: missing, findBlob: missing, getNodeData: missing, work };
   serve(server, wire.DispatcherService, whole, {
     identify: () => ({
       caller: { kind: 'node', nodeId: 'n1', role: wire.NodeRole.WORKER },

@@ -598,3 +598,22 @@ test('host-gateway resolves only where the node is reachable', (t) => {
   const onNode = one({ extra_hosts, network_mode: 'host' }).task?.hosts;
   t.is(onNode?.[2], 'host.docker.internal:127.0.0.1');
 });
+
+test('x-tessera declares a volume, or a single mount, shared', (t) => {
+  const shared = { 'x-tessera': { shared: true } };
+  const volumes = { files: { name: 'files-{{.Task.Slot}}', ...shared }, db: { name: 'db' } };
+  const web = aService({
+    volumes: [
+      { type: 'volume', source: 'files', target: '/files' },
+      { type: 'volume', source: 'db', target: '/db' },
+      { type: 'bind', source: '/var/log/web', target: '/log', ...shared },
+    ],
+  });
+  const { spec, warnings } = convert(aProject({ web }, { volumes }));
+  const mounts = spec.services[0]?.task?.containers[0]?.mounts ?? [];
+  t.deepEqual(
+    mounts.map(({ isShared }) => isShared),
+    [true, false, true],
+  );
+  t.deepEqual(warnings, []);
+});

@@ -1,0 +1,73 @@
+/** What a drain does with data: cluster volumes leave the node, and everything else stays behind. */
+import { hasCode } from '#lib';
+import { MountKind, NodeState, mountText, writtenMountsOf } from '#proto';
+import type { Node, Task, Volume } from '#proto';
+import type { Connection } from '../client/connection.ts';
+import { listTasks } from '../client/lists.ts';
+import { sortTasks, taskName } from '../service/task-list.ts';
+import { listVolumes, moveText, nameOf } from '../volume/volumes.ts';
+import { isLeft, isWanted } from './drain-budgets.ts';
+
+/** None if the managers are older than cluster volumes. */
+export function clusterVolumes(connection: Connection): Promise<readonly Volume[]> {
+  return listVolumes(connection).catch((error: unknown) => {
+    if (hasCode(error, 'UNIMPLEMENTED')) return [];
+    throw error;
+  });
+}
+
+/** Why the data is still on the node that is being drained. */
+export function whyVolumeLeft(volume: Volume, node: Node): string {
+  if (node.status?.state !== NodeState.READY) return 'the node must be up to send it';
+  if ((volume.move?.nodeId ?? '') !== '') return moveText(volume);
+  return "no other node can run its tasks: see 'tsctl node ls' and the constraints of its service";
+}
+
+/** A line for each volume of which the node keeps earlier data that no other node has. */
+export function keptCopyLines(volumes: readonly Volume[], nodeId: string, host: string): string[] {
+  return volumes
+    .filter(({ oldCopies }) => oldCopies.some((copy) => copy.isKept && copy.nodeId === nodeId))
+    .map(
+      (one) =>
+        `the data that volume ${nameOf(one)} had before a loss or a restore stays on ${host}`,
+    );
+}
+
+function stayingLines(task: Task, host: string): readonly string[] {
+  const name = taskName(task);
+  const mounts = writtenMountsOf(task.spec).filter(
+    ({ kind, isShared }) => kind === MountKind.VOLUME || (kind === MountKind.BIND && !isShared),
+  );
+  return [
+    ...mounts.map((mount) => {
+      const isVolume = mount.kind === MountKind.VOLUME;
+      const advice =
+        isVolume && !mount.source.includes('{{')
+          ? `: 'tsctl volume convert --node ${host} ${mount.source}' makes it follow`
+          : '';
+      return `${name} leaves its data in ${isVolume ? 'local ' : ''}${mountText(mount)} behind on ${host}${advice}`;
+    }),
+    ...(task.status?.imageVolumes ?? []).map(
+      (path) =>
+        `${name} loses its data in ${path}, a VOLUME of its image with nothing mounted on it`,
+    ),
+  ];
+}
+
+/** A line for each piece of data that does not follow its task. Call it before the drain stops the tasks. */
+export async function stayingData(
+  connection: Connection,
+  refs: readonly string[],
+): Promise<readonly string[]> {
+  const lines = new Set<string>();
+  for (const nodeRef of refs) {
+    // The drain itself reports a wrong name.
+    const tasks = await listTasks(connection, { nodeRef }).catch(() => []);
+    // Tasks of global services have no slot, and do not move.
+    for (const task of sortTasks(
+      tasks.filter((one) => isLeft(one) && isWanted(one) && one.slot > 0),
+    ))
+      for (const line of stayingLines(task, nodeRef)) lines.add(line);
+  }
+  return [...lines];
+}
