@@ -26,6 +26,7 @@ export { sleep } from './clock.ts';
 export type { Clock, Ms, Timer } from './clock.ts';
 export { ClusterError, GrpcStatus, hasCode, isErrorCode, messageOf } from './errors.ts';
 export type { ClusterErrorOptions, ErrorCode } from './errors.ts';
+export { humanBytes } from './human-bytes.ts';
 export { newId, shortId } from './ids.ts';
 export { rateLimitedLogger } from './rate-limited-log.ts';
 export { silentLogger } from './log.ts';

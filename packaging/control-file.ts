@@ -18,6 +18,7 @@ const depends = [
   'kmod',
   'iproute2',
   'conntrack',
+  'rsync (>= 3.2.7)',
   'iputils-ping',
   'libatomic1',
   'libc6 (>= 2.28)',

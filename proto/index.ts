@@ -26,6 +26,7 @@ export type { NodeStream } from './node-stream.ts';
 export { ReceiveWindow, SendWindow, windowBytes } from './window.ts';
 export { clusterMountsOf, clusterVolumesOf, hasVolumePerSlot } from './cluster-volumes.ts';
 export { mountText, writtenMountsOf } from './written-mounts.ts';
+export { needsAnotherPass } from './volume-passes.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';
 export { filesOf } from './file-paths.ts';
 export type { ContainerFile } from './file-paths.ts';

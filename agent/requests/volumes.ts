@@ -5,6 +5,7 @@ import { WorkSendVolume } from '#proto';
 import type { ObjectStore, WorkReceiveVolume, WorkStoreBackup, WorkUploadVolume } from '#proto';
 import type { StoredObject } from '../object-store/object-store.ts';
 import { volumeData } from '../volumes/volume-streams.ts';
+import type { VolumeLink } from '../volumes/volume-streams.ts';
 import { chunksOf } from './chunks.ts';
 import { sendUp } from './request-context.ts';
 import type { RequestContext } from './request-context.ts';
@@ -20,7 +21,7 @@ export async function receiveVolume(
 ): Promise<void> {
   const { volumes, signal } = context;
   const base = await volumes.prepare(request);
-  const chunks = incoming(request, context);
+  const { chunks, reply } = incoming(request, context);
   await sendUp(context, { kind: 'volumeReady', volumeReady: VolumeReady.create({ base }) });
   let copiedBytes = 0;
   async function* counted(): AsyncGenerator<Uint8Array> {
@@ -29,17 +30,14 @@ export async function receiveVolume(
       yield chunk;
     }
   }
-  await volumes.receive(request, counted(), signal);
+  await volumes.receive(request, counted(), signal, reply);
   await sendUp(context, { kind: 'volumeReady', volumeReady: VolumeReady.create({ copiedBytes }) });
 }
 
-function incoming(
-  { streamId, store }: WorkReceiveVolume,
-  context: RequestContext,
-): AsyncIterable<Uint8Array> {
+function incoming({ streamId, store }: WorkReceiveVolume, context: RequestContext): VolumeLink {
   const { volumeStreams, stream, signal } = context;
-  if (store !== undefined) return objectOf(store, context).read(signal);
-  if (streamId === '') return chunksOf(stream, 'copy of the volume');
+  if (store !== undefined) return { chunks: objectOf(store, context).read(signal) };
+  if (streamId === '') return { chunks: chunksOf(stream, 'copy of the volume') };
   if (volumeStreams !== undefined) return volumeStreams.expect(streamId, signal);
   throw new ClusterError('UNIMPLEMENTED', 'this node does not serve streams');
 }

@@ -1,7 +1,7 @@
 import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, messageOf, requireKnownFormat, silentLogger } from '#lib';
-import type { Logger } from '#lib';
+import type { Logger, Ms } from '#lib';
 import type { TaskVolume } from '#proto';
 import { pathExists } from '../host/mounts-io.ts';
 import { storeBackup } from './backup-files-io.ts';
@@ -16,9 +16,13 @@ import type { VolumeState } from './volume-state.ts';
 /** Suffix of a volume folder whose data is being deleted. */
 const removedSuffix = '.removed';
 
-/** Under `directory`: `ID/_data` with the files, `ID/state.json`, and lists of copied files. */
-export function clusterVolumes(directory: string, log: Logger = silentLogger): ClusterVolumes {
-  const volumes = new VolumeFolders(directory, log);
+/** Under `directory`: `ID/_data` with the files, and `ID/state.json`. `settleMs`: see `RsyncSender`. */
+export function clusterVolumes(
+  directory: string,
+  log: Logger = silentLogger,
+  settleMs?: Ms,
+): ClusterVolumes {
+  const volumes = new VolumeFolders(directory, log, settleMs);
   void volumes.removeLeftovers();
   return volumes;
 }
@@ -26,18 +30,9 @@ export function clusterVolumes(directory: string, log: Logger = silentLogger): C
 class VolumeFolders implements ClusterVolumes {
   readonly isPaused = isPaused;
   readonly storeBackup = storeBackup;
-  readonly #copier = new VolumeCopier({
-    read: (volumeId) => ({
-      path: this.#take(volumeId, 'reading'),
-      release: () => void this.#busy.delete(volumeId),
-    }),
-    write: (volumeId, work) => this.#exclusive(volumeId, work),
-    state: readState,
-    change: (path, next) => this.#change(path, next),
-  });
-  readonly send = this.#copier.send.bind(this.#copier);
-  readonly prepare = this.#copier.prepare.bind(this.#copier);
-  readonly receive = this.#copier.receive.bind(this.#copier);
+  readonly send: ClusterVolumes['send'];
+  readonly prepare: ClusterVolumes['prepare'];
+  readonly receive: ClusterVolumes['receive'];
   readonly #directory: string;
   readonly #log: Logger;
   /** Volumes whose files are being read, or replaced. */
@@ -45,9 +40,24 @@ class VolumeFolders implements ClusterVolumes {
   /** Completion of the last short operation on each volume. Serializes tasks that start together. */
   readonly #queues = new Map<string, Promise<void>>();
 
-  constructor(directory: string, log: Logger) {
+  constructor(directory: string, log: Logger, settleMs: Ms | undefined) {
     this.#directory = directory;
     this.#log = log;
+    const copier = new VolumeCopier(
+      {
+        read: (volumeId) => ({
+          path: this.#take(volumeId, 'reading'),
+          release: () => void this.#busy.delete(volumeId),
+        }),
+        write: (volumeId, work) => this.#exclusive(volumeId, work),
+        state: readState,
+        change: (path, next) => this.#change(path, next),
+      },
+      settleMs,
+    );
+    this.send = copier.send.bind(copier);
+    this.prepare = copier.prepare.bind(copier);
+    this.receive = copier.receive.bind(copier);
   }
 
   /** Cleans up copies and removals that an agent exit interrupted: they may be as large as the volumes. */

@@ -17,22 +17,25 @@ export interface ClusterVolumes {
   release(volumeId: string, isUsed: () => boolean): Promise<void>;
   /**
    * The data, as `receive` expects it; with mode ARCHIVE a tar archive. `pids`: processes of the containers that use the
-   * volume. They are paused for an archive's final pass.
+   * volume. They are paused for an archive's final pass. `replies`: what the receiver sends back, if the nodes share a
+   * stream; without it, a copy has all files.
    */
   send(
     request: WorkSendVolume,
     pids: readonly number[],
     signal: AbortSignal,
+    replies?: AsyncIterable<Uint8Array>,
   ): AsyncIterable<Uint8Array>;
   /** Whether the container of this process is paused for an archive. */
   isPaused(pid: number): boolean;
-  /** Returns the name of the copy that the host already has; empty = none. Call it before `receive`. */
+  /** Returns the `base` of the request to the sender. Call it before `receive`. */
   prepare(request: WorkReceiveVolume): Promise<string>;
-  /** Resolves when the data is durable. */
+  /** Resolves when the data is durable. DISK_FULL if it does not fit. `reply`: needed if the request names a stream. */
   receive(
     request: WorkReceiveVolume,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
+    reply?: (message: Uint8Array) => Promise<void>,
   ): Promise<void>;
   remove(request: WorkRemoveVolume): Promise<void>;
   /** Writes an archive into a host folder, and deletes older ones. */

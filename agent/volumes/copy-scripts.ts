@@ -1,82 +1,100 @@
 /**
- * Shell scripts that copy a volume's files with tar: owners, modes, times, extended attributes, ACLs, hard
- * links, holes, devices and sockets. They need only tools that every Linux distribution has.
- *
- * A copy is a stream of two lists, each length-prefixed, and a tar archive. The first list has every path with its type, so
- * that the receiver can delete removed files; the second has the sockets, which tar skips.
- *
- * The sender remembers the change time (ctime) of every file in a list named after the copy. The next copy has only files
- * that differ from it. Files that changed while the list was made are always copied again: their times are not exact enough.
- * Syncing the file system first ensures that later changes through memory maps get a new time.
- *
- * Tasks may use the volume during the copy, and replace a folder with a link to a host folder. So no link in it is
- * followed, if the kernel supports that (5.10 and later).
+ * Shell scripts that read and write a volume's files. Each runs in a mount namespace of its own (`pipe-io.ts`). Unless
+ * noted otherwise, the first argument is the folder with the files.
  */
-const guard = `
-mount --bind _data _data && mount -o remount,bind,nosymfollow _data || true
+
+/**
+ * Tasks may use the volume during a copy, and replace a folder with a link to a host folder. So the files are mounted at
+ * `at` in a way that follows no link and opens no device. A script does not run without that.
+ */
+const guard = (at: string, access: 'ro' | 'rw'): string => `
+mount -n --bind -o ${access},nodev,nosymfollow "$1" ${at}
+findmnt -O nosymfollow -M ${at} >/dev/null ||
+  { echo 'this host cannot mount with nosymfollow: it needs Linux 5.10 and util-linux 2.38' >&2; exit 1; }
 `;
 
-/** Arguments: volume folder, new copy, copy that the receiver has or "", "ahead" or "final". */
-export const sendScript = `
-set -euo pipefail
-cd "$1"; new=$2 base=$3 mode=$4
-mkdir -p _data copies${guard}began=$(($(date +%s) - 2))
-[ "$mode" = final ] || sync -f .
-find copies -type f ! -name "$base.list" -delete
-list=copies/$new.list
-cd _data
-find . \\( -type d -o -newerct "@$began" \\) -printf '%P\\t%y !'"$new"'\\0' -o -printf '%P\\t%y %i %C@\\0' |
-  sort -z -T ../copies >"../$list"
-find . -type s -printf '%m %U %G %T@ %P\\0' >../copies/sockets
-cd ..
-sed -z 's/ [^\\t]*$//' "$list" | sort -z -T copies >copies/paths
-for part in paths sockets; do stat -c %s copies/$part; cat copies/$part; done
-if [ -n "$base" ] && [ -e "copies/$base.list" ]; then comm -z -13 "copies/$base.list" "$list"; else cat "$list"; fi |
-  sed -z '/\\ts [^\\t]*$/d; s/\\t[^\\t]*$//; s/^/.\\//' >copies/changed
-cd _data
-options=; [ "$mode" = final ] || options=--ignore-failed-read
-code=0
-tar --create --file=- --null --no-recursion --files-from=../copies/changed --format=pax \\
-  --pax-option=delete=atime,delete=ctime --xattrs --xattrs-include='*' --acls --sparse --numeric-owner $options || code=$?
-# 1: a file changed while it was read. The next copy has it again.
-[ "$code" = 0 ] || { [ "$code" = 1 ] && [ "$mode" = ahead ]; }
+const inVolume = (access: 'ro' | 'rw'): string =>
+  `set -euo pipefail${guard('"$1"', access)}cd "$1"`;
+
+/**
+ * Runs the other arguments as a command that sees the files at /data, the host's programs read-only, and nothing else,
+ * whatever paths the other node names. The new root covers /sys, which every host has and which holds no volumes.
+ */
+export const confinedScript = (access: 'ro' | 'rw'): string => `
+set -eu
+mount -n -t tmpfs root /sys
+mkdir /sys/{data,dev,proc}; : >/sys/dev/null
+${guard('/sys/data', access)}
+links=()
+for path in /usr /bin /sbin /lib*; do
+  if [ -L $path ]; then links+=($path); else mkdir /sys$path; mount -n --bind -o ro $path /sys$path; fi
+done
+[ \${#links[@]} = 0 ] || cp -P "\${links[@]}" /sys
+mount -n -t proc -o ro,subset=pid proc /sys/proc
+mount -n -o remount,bind,ro /sys
+shift
+exec chroot /sys "$@" 3<&0 4>&1
 `;
 
-/** Arguments: volume folder. */
-export const receiveScript = `
-set -euo pipefail
-cd "$1"
-mkdir -p _data copies${guard}for part in paths sockets; do read -r size; head -c "$size" >copies/$part; done
-cd _data
-find . -printf '%P\\t%y\\0' | sort -z -T ../copies | comm -z -23 - ../copies/paths | sed -z 's/\\t.$//; s/^/.\\//' |
-  xargs -0 -r rm -rf --
-# A program that needs its socket creates it again; the file is for those that look for it. Before tar, which restores the
-# times of the directories.
-if command -v perl >/dev/null; then
-  perl -MSocket -0 -ne 'chomp; my ($mode, $user, $group, $time, $path) = split / /, $_, 5;
-    next if $path =~ m{(?:^|/)\\.\\.(?:/|$)}s;
-    my ($dir, $name) = $path =~ m{^(?:(.*)/)?([^/]+)$}s;
-    if (defined $dir) { system "mkdir", "-p", "--", "./$dir" }
-    my $pid = fork; if (!$pid) { if (defined $dir) { chdir "./$dir" or exit 1 } unlink $name;
-      socket(S, AF_UNIX, SOCK_STREAM, 0) and bind(S, pack_sockaddr_un($name)) or exit 1;
-      chown $user, $group, $name; chmod oct($mode), $name; utime $time, $time, $name; exit 0 }
-    waitpid $pid, 0;' ../copies/sockets
-fi
+/** Prints what `Survey` reads. The other arguments are tests of `find`. */
+export const listScript = `${inVolume('ro')}
+shift
+find . "$@" -printf '%y %D:%i %n %b %s %C@ %p\\0'
+`;
+
+/**
+ * Prints the blocks of every file, and leaves each file only one of its names. rsync links the others again; it would
+ * never separate names that the source has separated, and would write through one into the other.
+ */
+export const unlinkScript = `${inVolume('rw')}
+find . ! -type d -links +1 -delete -o -printf '%b\\n'
+`;
+
+const createArchive = `tar --create --file=- --format=pax --pax-option=delete=atime,delete=ctime \\
+  --xattrs --xattrs-include='*' --acls --sparse --numeric-owner --warning=no-file-ignored .`;
+
+/** A tar archive of all files. It fails if one cannot be read, or changes. */
+export const archiveScript = `${inVolume('ro')}
+${createArchive}
+`;
+
+/**
+ * A whole copy for agents without rsync: a name of 36 characters, two lists that each follow their length, and a tar
+ * archive. The first list has the paths that the receiver keeps, here only the root; the second has the sockets, which
+ * tar skips.
+ */
+export const tarCopyStart = `${'0'.repeat(36)}3\n\td\0`;
+
+/** Prints the rest of that copy. */
+export const sendTarScript = `${inVolume('ro')}
+sockets() { find . -type s -printf '%m %U %G %T@ %P\\0'; }
+sockets | wc -c
+sockets
+${createArchive}
+`;
+
+/** Replaces all files with such a copy. */
+export const receiveTarScript = `${inVolume('rw')}
+head -c 36 >/dev/null
+read -r size; head -c "$size" >/dev/null
+find . -mindepth 1 -delete
+# Before tar, which restores the times of the directories.
+read -r size
+head -c "$size" | perl -MSocket -0 -ne 'chomp; my ($mode, $user, $group, $time, $path) = split / /, $_, 5;
+  next if $path =~ m{(?:^|/)\\.\\.(?:/|$)}s;
+  my ($dir, $name) = $path =~ m{^(?:(.*)/)?([^/]+)$}s;
+  if (defined $dir) { system "mkdir", "-p", "--", "./$dir" }
+  my $pid = fork; if (!$pid) { if (defined $dir) { chdir "./$dir" or exit 1 } unlink $name;
+    socket(S, AF_UNIX, SOCK_STREAM, 0) and bind(S, pack_sockaddr_un($name)) or exit 1;
+    chown $user, $group, $name; chmod oct($mode), $name; utime $time, $time, $name; exit 0 }
+  waitpid $pid, 0;'
 tar --extract --file=- --xattrs --xattrs-include='*' --acls --numeric-owner --same-owner --same-permissions
 # tar stops at the end mark; the sender counts as failed if its pipe closes before it has ended.
 cat >/dev/null
-sync -f .
 `;
 
-/** A tar archive of all files. Arguments: folder with the files. */
-export const archiveScript = `
-set -euo pipefail
-cd "$1"
-code=0
-tar --create --file=- --format=pax --pax-option=delete=atime,delete=ctime --xattrs --xattrs-include='*' --acls --sparse \\
-  --numeric-owner --ignore-failed-read --warning=no-file-ignored . || code=$?
-[ "$code" -le 1 ]
-`;
+/** Writes everything on the folder's file system to its disk. */
+export const flushScript = 'sync -f "$1"';
 
 /** Replaces all files with an archive's files, once it is complete. Arguments: volume folder. */
 export const restoreScript = `

@@ -2,8 +2,11 @@
 import { access, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Leftovers in a volume's folder: restored files, the files they replace, and the staging copy for an archive. */
-export const leftovers: readonly string[] = ['_new', '_old', 'archive'];
+/**
+ * Leftovers in a volume's folder: restored files, the files they replace, the staging copy for an archive, and
+ * the lists of files that earlier versions kept.
+ */
+export const leftovers: readonly string[] = ['_new', '_old', 'archive', 'copies'];
 
 /** A restore interrupted between its two renames leaves no `_data`: moves the old data back. */
 export async function keepData(path: string): Promise<void> {

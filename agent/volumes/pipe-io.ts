@@ -4,17 +4,36 @@ import type { ChildProcess } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '#lib';
+import type { ErrorCode } from '#lib';
 import { toolEnvironment } from '../host/command-io.ts';
 
 const errorLinesMax = 3;
+const lineLengthMax = 8_192;
+/** How tar, rsync and coreutils report a full disk. */
+const fullDisk =
+  /(?:No space left on device|Disk quota exceeded)(?: \(\d+\))?$|: Wrote only \d+ of \d+ bytes$/;
+
+export interface ScriptOptions {
+  /** These exit codes count as success, if every line of the error output is harmless. */
+  readonly tolerated?: {
+    readonly codes: readonly number[];
+    readonly isHarmless: (line: string) => boolean;
+  };
+}
 
 interface Script {
   readonly child: ChildProcess;
-  /** RUNTIME_ERROR with what the script printed, if it fails. */
+  /** RUNTIME_ERROR or DISK_FULL with what the script printed, if it fails. */
   readonly done: Promise<void>;
 }
 
-function start(what: string, script: string, args: readonly string[], signal: AbortSignal): Script {
+function start(
+  what: string,
+  script: string,
+  args: readonly string[],
+  signal: AbortSignal,
+  { tolerated }: ScriptOptions,
+): Script {
   signal.throwIfAborted();
   // If the agent dies, or this is aborted, all processes of the script are killed.
   const wrapper = ['--pdeathsig', 'KILL', 'unshare', '--pid', '--fork', '--kill-child'];
@@ -28,8 +47,20 @@ function start(what: string, script: string, args: readonly string[], signal: Ab
   });
   // `feedTo` sees it too; without a listener it would crash this process.
   child.stdin.on('error', () => undefined);
-  let text = '';
-  child.stderr.on('data', (part: Buffer) => (text = `${text}${part.toString()}`.slice(-4_096)));
+  const lines: string[] = [];
+  const harmless: string[] = [];
+  let fullLine: string | undefined;
+  let rest = '';
+  const note = (line: string): void => {
+    if (fullDisk.test(line)) fullLine ??= line;
+    const list = tolerated?.isHarmless(line) === true ? harmless : lines;
+    if (line !== '' && list.length < errorLinesMax) list.push(line);
+  };
+  child.stderr.on('data', (part: Buffer) => {
+    const parts = `${rest}${part.toString()}`.split('\n');
+    rest = (parts.pop() ?? '').slice(-lineLengthMax);
+    for (const line of parts) note(line);
+  });
   const kill = (): void => void child.kill('SIGKILL');
   signal.addEventListener('abort', kill, { once: true });
   const done = new Promise<void>((resolve, reject) => {
@@ -40,9 +71,13 @@ function start(what: string, script: string, args: readonly string[], signal: Ab
     };
     child.on('error', (error) => end(failed(what, error.message)));
     child.on('close', (code) => {
-      const lines = text.split('\n').filter((line) => line !== '');
-      const why = lines.slice(0, errorLinesMax).join('; ') || `exit code ${code ?? 'none'}`;
-      end(code === 0 ? undefined : failed(what, why));
+      note(rest);
+      const isTolerated = lines.length === 0 && tolerated?.codes.includes(code ?? -1) === true;
+      const why = (lines.length > 0 ? lines : harmless).join('; ') || `exit code ${code ?? 'none'}`;
+      if (code === 0) end(undefined);
+      else if (fullLine !== undefined) end(failed(what, fullLine, 'DISK_FULL'));
+      else if (signal.aborted) end(signal.reason as Error);
+      else end(isTolerated ? undefined : failed(what, why));
     });
   });
   // It may fail long before it is awaited.
@@ -50,25 +85,48 @@ function start(what: string, script: string, args: readonly string[], signal: Ab
   return { child, done };
 }
 
-const failed = (what: string, why: string): ClusterError =>
-  new ClusterError('RUNTIME_ERROR', `${what} failed: ${why}`);
+const failed = (what: string, why: string, code: ErrorCode = 'RUNTIME_ERROR'): ClusterError =>
+  new ClusterError(code, `${what} failed: ${why}`);
 
-/** What the script prints. Throws after the output if it failed. */
+/**
+ * What the script prints. Throws after the output if it failed, or if `input` did. `input` is read to its end, also
+ * after the script has exited.
+ */
 export async function* outputOf(
   what: string,
   script: string,
   args: readonly string[],
   signal: AbortSignal,
+  options: ScriptOptions & { readonly input?: AsyncIterable<Uint8Array> } = {},
 ): AsyncGenerator<Uint8Array> {
-  const { child, done } = start(what, script, args, signal);
-  child.stdin?.end();
+  const cutOff = new AbortController();
+  const either = AbortSignal.any([signal, cutOff.signal]);
+  const { child, done } = start(what, script, args, either, options);
+  const pump = async (): Promise<void> => {
+    for await (const chunk of options.input ?? [])
+      await new Promise((resolve) => child.stdin?.write(chunk, resolve));
+    child.stdin?.end();
+  };
+  pump().catch((error: unknown) => cutOff.abort(error));
   try {
     for await (const chunk of child.stdout ?? []) yield chunk as Buffer;
     await done;
-    signal.throwIfAborted();
+    either.throwIfAborted();
   } finally {
     child.kill('SIGKILL');
+    // Wait for its exit, so that nothing is still writing.
+    await done.catch(() => undefined);
   }
+}
+
+/** Runs a script that has no input, and no output of interest. */
+export async function runScript(
+  what: string,
+  script: string,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  for await (const _ of outputOf(what, script, args, signal));
 }
 
 /** Resolves when the script has succeeded. */
@@ -78,8 +136,9 @@ export async function feedTo(
   args: readonly string[],
   chunks: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
+  options: ScriptOptions = {},
 ): Promise<void> {
-  const { child, done } = start(what, script, args, signal);
+  const { child, done } = start(what, script, args, signal, options);
   child.stdout?.resume();
   if (child.stdin === null) throw failed(what, 'no standard input');
   let cutOff: { readonly error: unknown } | undefined;

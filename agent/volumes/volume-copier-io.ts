@@ -1,20 +1,45 @@
-/** Sends and receives the files of cluster volumes. */
+/**
+ * Sends and receives the files of cluster volumes. The two nodes of a move agree on the method themselves, so managers
+ * of any version can run it: a receiver that can use rsync marks its `base`, and a sender that can too marks its first
+ * message. Otherwise the last copy is a tar archive of all files, in the format that every version knows.
+ */
 import { randomUUID } from 'node:crypto';
-import { mkdir, rm } from 'node:fs/promises';
+import { access, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '#lib';
+import type { Ms } from '#lib';
 import { VolumeSendMode } from '#proto';
 import type { WorkReceiveVolume, WorkSendVolume } from '#proto';
+import { archive } from './archive-io.ts';
 import { completeArchive } from './complete-archive.ts';
-import { archiveScript, receiveScript, restoreScript, sendScript } from './copy-scripts.ts';
+import {
+  flushScript,
+  receiveTarScript,
+  restoreScript,
+  sendTarScript,
+  tarCopyStart,
+} from './copy-scripts.ts';
+import { writingTo } from './disk-space-io.ts';
 import { keepData, removeCopies } from './leftovers-io.ts';
-import { whilePaused } from './pause-io.ts';
-import { feedTo, outputOf } from './pipe-io.ts';
+import { feedTo, outputOf, runScript } from './pipe-io.ts';
+import { RsyncSender, receivePass, rsyncVersion } from './rsync-io.ts';
 import { received, receiving } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
 
-/** Maximum time that tasks stay paused; after that the backup fails. */
-const pauseMsMax = 30_000;
+/** Followed by the name of a copy. */
+const rsyncMark = 'rsync:';
+/** A tar archive without files. */
+const emptyArchiveBytes = 10_240;
+
+type Reply = (message: Uint8Array) => Promise<void>;
+
+/** A move that this node is sending. */
+interface Outgoing {
+  readonly epoch: number;
+  /** The `base` of a receiver that has all of the last pass. */
+  readonly base: string;
+  readonly sender: RsyncSender;
+}
 
 /** Locks and state of the volumes' folders. UNAVAILABLE while a volume is locked. */
 interface Folders {
@@ -27,36 +52,61 @@ interface Folders {
 
 export class VolumeCopier {
   readonly #folders: Folders;
+  readonly #settleMs: Ms;
+  /** By volume id. Without an entry, as after a restart, a pass compares the content of all files. */
+  readonly #outgoing = new Map<string, Outgoing>();
 
-  constructor(folders: Folders) {
+  /** `settleMs`: see `RsyncSender`. */
+  constructor(folders: Folders, settleMs: Ms = 2_000) {
     this.#folders = folders;
+    this.#settleMs = settleMs;
   }
 
   async *send(
     request: WorkSendVolume,
     pids: readonly number[],
     signal: AbortSignal,
+    replies?: AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     const { volumeId, mode, base } = request;
     const { path, release } = this.#folders.read(volumeId);
+    const data = join(path, '_data');
     try {
       await keepData(path);
-      await mkdir(join(path, '_data'), { recursive: true });
-      if (mode === VolumeSendMode.ARCHIVE) yield* archive(path, pids, signal);
+      await access(data).catch((cause: unknown) => {
+        throw new ClusterError('DATA_LOSS', `the volume's folder ${data} is missing`, { cause });
+      });
+      if (mode === VolumeSendMode.ARCHIVE) yield* archive(path, pids, this.#settleMs, signal);
+      else if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
+        yield* this.#sendPass(request, data, replies, signal);
       else {
-        const copy = randomUUID();
-        const kind = mode === VolumeSendMode.FINAL ? 'final' : 'ahead';
-        // The receiver takes the copy's name from this first chunk.
-        yield Buffer.from(copy);
-        yield* outputOf('reading the volume', sendScript, [path, copy, base, kind], signal);
+        this.#outgoing.delete(volumeId);
+        yield* tarCopy(data, mode === VolumeSendMode.FINAL, signal);
       }
     } finally {
       release();
     }
   }
 
-  prepare({ volumeId, epoch, mode }: WorkReceiveVolume): Promise<string> {
-    return this.#folders.write(volumeId, async (path) => {
+  async *#sendPass(
+    { volumeId, epoch, mode, base }: WorkSendVolume,
+    data: string,
+    replies: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    const isFinal = mode === VolumeSendMode.FINAL;
+    const last = this.#outgoing.get(volumeId);
+    const isContinued = last?.epoch === epoch && last.base === base;
+    const sender = isContinued ? last.sender : new RsyncSender(data, this.#settleMs);
+    const name = `${rsyncMark}${randomUUID()}`;
+    if (!isFinal) this.#outgoing.set(volumeId, { epoch, base: name, sender });
+    yield Buffer.from(name);
+    yield* sender.pass(isFinal, replies, signal);
+    if (isFinal) this.#outgoing.delete(volumeId);
+  }
+
+  prepare({ volumeId, epoch, mode, streamId }: WorkReceiveVolume): Promise<string> {
+    return this.#write(volumeId, async (path) => {
       // The current data stays until the archive is complete.
       if (mode === VolumeSendMode.ARCHIVE) {
         receiving(await this.#folders.state(path), epoch);
@@ -64,7 +114,8 @@ export class VolumeCopier {
         return '';
       }
       await this.#folders.change(path, (state) => receiving(state, epoch));
-      return (await this.#folders.state(path))?.copy ?? '';
+      if (streamId === '' || !(await hasRsync())) return '';
+      return `${rsyncMark}${(await this.#folders.state(path))?.copy ?? ''}`;
     });
   }
 
@@ -72,14 +123,16 @@ export class VolumeCopier {
     { volumeId, epoch, mode }: WorkReceiveVolume,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
+    reply?: Reply,
   ): Promise<void> {
-    return this.#folders.write(volumeId, async (path) => {
-      let copy = '';
+    return this.#write(volumeId, async (path) => {
       if (mode === VolumeSendMode.ARCHIVE) {
         await keepData(path);
         try {
           const whole = completeArchive(chunks);
-          await feedTo('restoring the volume', restoreScript, [path], whole, signal);
+          await writingTo(path, () =>
+            feedTo('restoring the volume', restoreScript, [path], whole, signal),
+          );
         } catch (error) {
           await removeCopies(path);
           throw error;
@@ -87,68 +140,63 @@ export class VolumeCopier {
         await this.#folders.change(path, (state) => received(receiving(state, epoch), '', true));
         return;
       }
-      const stream = withoutName(chunks, (name) => (copy = name));
-      await feedTo('writing the volume', receiveScript, [path], stream, signal);
-      const isFinal = mode !== VolumeSendMode.AHEAD;
-      await this.#folders.change(path, (state) => {
-        if (state?.phase === 'receiving') return received(state, copy, isFinal);
+      const prepared = (state: VolumeState | undefined): VolumeState => {
+        if (state?.phase === 'receiving' && state.epoch === epoch) return state;
         throw new ClusterError('FAILED_PRECONDITION', 'the volume is not prepared for a copy');
-      });
+      };
+      prepared(await this.#folders.state(path));
+      const data = join(path, '_data');
+      const isFinal = mode !== VolumeSendMode.AHEAD;
+      await mkdir(data, { recursive: true });
+      const copy = await receiveCopy(data, isFinal, chunks, reply, signal);
+      await runScript('writing the volume', flushScript, [data], signal);
+      await this.#folders.change(path, (state) => received(prepared(state), copy, isFinal));
     });
+  }
+
+  #write<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
+    return this.#folders.write(volumeId, (path) => writingTo(path, () => work(path)));
   }
 }
 
-/**
- * Files in use are copied first, and the copy is completed while the containers are paused: the archive is
- * crash-consistent, like after a power cut, which databases recover from.
- */
-async function* archive(
-  path: string,
-  pids: readonly number[],
+const hasRsync = async (): Promise<boolean> => (await rsyncVersion()) !== undefined;
+
+/** The last copy replaces all files, so those before it are empty. */
+async function* tarCopy(
+  data: string,
+  isFinal: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const what = 'archiving the volume';
-  if (pids.length === 0) {
-    yield* outputOf(what, archiveScript, [join(path, '_data')], signal);
-    return;
-  }
-  const stage = join(path, 'archive');
-  const copy = (name: string, base: string, mode: string, until = signal): Promise<void> => {
-    const chunks = outputOf(what, sendScript, [path, name, base, mode], until);
-    return feedTo(what, receiveScript, [stage], chunks, until);
-  };
-  try {
-    await rm(stage, { recursive: true, force: true });
-    await mkdir(stage);
-    await copy('archive1', '', 'ahead');
-    await copy('archive2', 'archive1', 'ahead');
-    await whilePaused(pids, () => {
-      const until = AbortSignal.any([signal, AbortSignal.timeout(pauseMsMax)]);
-      return copy('archive3', 'archive2', 'final', until);
-    });
-    yield* outputOf(what, archiveScript, [join(stage, '_data')], signal);
-  } finally {
-    await rm(stage, { recursive: true, force: true });
-  }
+  yield Buffer.from(tarCopyStart);
+  if (isFinal) yield* outputOf('reading the volume', sendTarScript, [data], signal);
+  else yield Buffer.concat([Buffer.from('0\n'), Buffer.alloc(emptyArchiveBytes)]);
 }
 
-/** Length of the UUID at the start of a copy. */
-const nameBytes = 36;
-
-/** The stream after the copy's name. */
-async function* withoutName(
+/** Returns the name of the copy; empty if the next one cannot build on it. */
+async function receiveCopy(
+  data: string,
+  isFinal: boolean,
   chunks: AsyncIterable<Uint8Array>,
-  onName: (name: string) => void,
-): AsyncGenerator<Uint8Array> {
-  let head = Buffer.alloc(0);
-  for await (const chunk of chunks) {
-    if (head.length >= nameBytes) {
-      yield chunk;
-      continue;
+  reply: Reply | undefined,
+  signal: AbortSignal,
+): Promise<string> {
+  const messages = chunks[Symbol.asyncIterator]();
+  try {
+    const first = await messages.next();
+    const head = first.done === true ? Buffer.alloc(0) : Buffer.from(first.value);
+    const name = head.toString('latin1', 0, 64);
+    if (reply !== undefined && name.startsWith(rsyncMark)) {
+      await receivePass(data, isFinal, { messages, reply }, signal);
+      return name.slice(rsyncMark.length);
     }
-    head = Buffer.concat([head, chunk]);
-    if (head.length < nameBytes) continue;
-    onName(head.subarray(0, nameBytes).toString());
-    if (head.length > nameBytes) yield head.subarray(nameBytes);
+    async function* all(): AsyncGenerator<Uint8Array> {
+      yield head;
+      yield* { [Symbol.asyncIterator]: () => messages };
+    }
+    await feedTo('writing the volume', receiveTarScript, [data], all(), signal);
+    return '';
+  } finally {
+    // Not awaited: a read may be pending until the request ends.
+    messages.return?.().catch(() => undefined);
   }
 }

@@ -26,6 +26,7 @@ export async function* volumeData(
   request: WorkSendVolume,
   { volumes, tasks }: VolumeSource,
   signal: AbortSignal,
+  replies?: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const { volumeId, epoch, mode } = request;
   // In this order: no task can begin to use it after the check.
@@ -37,8 +38,15 @@ export async function* volumeData(
   const pids = users
     .flatMap((view) => [...view.containers.values()])
     .flatMap(({ phase, pid }) => (phase === 'running' ? [pid] : []));
-  for await (const bytes of volumes.send(request, pids, signal))
+  for await (const bytes of volumes.send(request, pids, signal, replies))
     for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
+}
+
+/** The receiver's end of a copy. */
+export interface VolumeLink {
+  readonly chunks: AsyncIterable<Uint8Array>;
+  /** Omitted if the data goes only one way. */
+  readonly reply?: (message: Uint8Array) => Promise<void>;
 }
 
 interface Arrival {
@@ -66,7 +74,7 @@ export class VolumeStreams {
   }
 
   /** The data of the stream with this id, which another node will open. Call it before that node is asked to. */
-  expect(id: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
+  expect(id: string, signal: AbortSignal): VolumeLink {
     const { promise, resolve, reject } = Promise.withResolvers<Arrival>();
     promise.catch(() => undefined);
     this.#awaited.set(id, resolve);
@@ -81,13 +89,16 @@ export class VolumeStreams {
       promise.then(giveUp, () => undefined);
     };
     signal.addEventListener('abort', stop, { once: true });
-    return read(promise);
+    return {
+      chunks: read(promise),
+      reply: async (message) => (await promise).stream.send(message),
+    };
   }
 
   async #send(stream: NodeStream, request: Uint8Array, signal: AbortSignal): Promise<void> {
     const source = { volumes: this.#volumes, tasks: this.#tasks() };
-    for await (const chunk of volumeData(WorkSendVolume.decode(request), source, signal))
-      await stream.send(chunk);
+    const data = volumeData(WorkSendVolume.decode(request), source, signal, stream.incoming);
+    for await (const chunk of data) await stream.send(chunk);
   }
 
   async #receive(stream: NodeStream, request: Uint8Array): Promise<void> {

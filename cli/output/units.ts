@@ -36,17 +36,7 @@ export function titleCase(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1).toLowerCase();
 }
 
-/** "1.5GB", "64MB", "512B": powers of 1000, at most four digits, as docker's image list. */
-export function humanBytes(bytes: number): string {
-  const names = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
-  let value = bytes;
-  let index = 0;
-  while (value >= 1000 && index < names.length - 1) {
-    value /= 1000;
-    index++;
-  }
-  return `${Number(value.toPrecision(3))}${names[index]}`;
-}
+export { humanBytes } from '#lib';
 
 /** "64MiB", "1.5GiB": powers of 1024, as in memory limits. */
 export function humanMemory(bytes: number): string {

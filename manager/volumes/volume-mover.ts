@@ -11,6 +11,7 @@ import {
   VolumeSendMode,
   clusterMountsOf,
   clusterVolumesOf,
+  needsAnotherPass,
 } from '#proto';
 import type { Task, Volume, VolumeCopy } from '#proto';
 import { rank } from '#scheduler';
@@ -31,9 +32,8 @@ const jobsMax = 8;
 /** Unfinished moves are checked again after this, even without an event. */
 const recheckMs: Ms = 5_000;
 const retryMs: Ms = 2_000;
-/** AHEAD copies are repeated until one takes less than this, which is roughly how long the tasks will be down. */
+/** A downtime that is not worth another AHEAD copy. */
 const shortCopyMs: Ms = 3_000;
-const copiesAheadMax = 5;
 const pullDeadlineMs: Ms = 600_000;
 
 export interface VolumeMoverOptions extends LoopDependencies {
@@ -249,12 +249,12 @@ export class VolumeMover implements LeaderLoop {
     // Pulls images now; otherwise the pull would add to the tasks' downtime.
     const pulled = isAhead ? this.#pullImages(volume, move.nodeId, signal) : undefined;
     let bytes = 0;
-    for (let count = 1; ; count++) {
+    const tookMs: Ms[] = [];
+    do {
       const startedAt = clock.monotonic();
       bytes += await transfers.copy(transfer, signal);
-      const tookMs = clock.monotonic() - startedAt;
-      if (!isAhead || count >= copiesAheadMax || tookMs <= shortCopyMs) break;
-    }
+      tookMs.push(clock.monotonic() - startedAt);
+    } while (isAhead && needsAnotherPass(tookMs, shortCopyMs));
     await pulled;
     signal.throwIfAborted();
     this.#copied.inc({}, bytes);

@@ -37,11 +37,12 @@ export interface HostFacts {
 
 const { WARNING, OVERLAY_NETWORKS, NETWORKS, ALL_TASKS } = HostProblemImpact;
 
-/** Without `bridge` only overlay networks fail; without the other two, tasks run with restrictions. */
+/** Without `bridge` only overlay networks fail; without the others, tasks run with restrictions. */
 const impacts: Readonly<Record<string, HostProblemImpact>> = {
   bridge: OVERLAY_NETWORKS,
   ss: WARNING,
   conntrack: WARNING,
+  rsync: WARNING,
 };
 /** A disk with less available space counts as full; for a small disk the threshold is 5% of its size. */
 const availableMinBytes = 64 << 20;

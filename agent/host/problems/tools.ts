@@ -18,6 +18,7 @@ export const tools: Readonly<Record<string, Tool>> = {
     rpm: 'conntrack-tools',
     purpose: 'updates of services with UDP ports',
   },
+  rsync: { package: 'rsync', rpm: 'rsync', purpose: 'moves and backups of volumes in use' },
 };
 
 /** How to install the program; empty if it is not known. */

@@ -27,7 +27,8 @@ const wholeName = '.tessera-whole';
  */
 const script = `
 set -eu
-mount --bind "$1" "$1" && mount -o remount,bind,nosymfollow "$1" || true
+mount --bind "$1" "$1"
+mount -o remount,bind,nosymfollow "$1"
 cd "$1"
 if [ ! -e ${wholeName} ]; then
   rm -rf ${partName}

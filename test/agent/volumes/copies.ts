@@ -19,10 +19,10 @@ import type { ClusterVolumes } from '#agent/volumes/cluster-volumes';
 import { clusterVolumes } from '#agent/volumes/cluster-volumes-io';
 import { poll } from '#test/_support/poll';
 import { reportTime } from '#test/_support/time-target';
+import { allKinds, listing, sh, volumeId } from '#test/_support/volume-copy';
 
 const { AHEAD, FINAL, ARCHIVE } = VolumeSendMode;
 const { signal } = new AbortController();
-const volumeId = 'v1';
 /** Above the highest possible pid: the volume is in use, and there is nothing to pause. */
 const endedPid = 4_194_305;
 const root = mkdtempSync(join(tmpdir(), 'tessera-volumes-'));
@@ -34,40 +34,25 @@ const newHost = (): ClusterVolumes => clusterVolumes(join(root, `host${++count}`
 const lastData = (): string => join(root, `host${count}`, volumeId, '_data');
 const open = (host: ClusterVolumes, epoch: number, isNew = false): Promise<string> =>
   host.open(TaskVolume.create({ name: 'data', volumeId, epoch, isNew }), signal);
-const sh = (folder: string, script: string): string =>
-  execFileSync('bash', ['-ec', script], { cwd: folder, encoding: 'utf8' });
 
-/** Bytes sent. */
+/** A copy through a manager that opens no streams, which is a tar archive. */
 async function copy(
   from: ClusterVolumes,
   to: ClusterVolumes,
   epoch: number,
   mode: VolumeSendMode,
-): Promise<number> {
+): Promise<void> {
   const receive = WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode });
   const base = await to.prepare(receive);
   const send = WorkSendVolume.create({ volumeId, epoch, mode, base });
-  let bytes = 0;
-  async function* counted(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of from.send(send, [], signal)) {
-      bytes += chunk.length;
-      yield chunk;
-    }
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield* from.send(send, [], signal);
     // The end of a stream over the network comes later than its last bytes.
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
   if (mode === FINAL) await from.close(volumeId, epoch);
-  await to.receive(receive, counted(), signal);
-  return bytes;
+  await to.receive(receive, chunks(), signal);
 }
-
-/** Everything about the files but their inodes; directories without sizes. */
-const listing = (folder: string): string =>
-  sh(
-    folder,
-    `find . \\( -type d -printf '%P %y %m %U %G %T@\\n' \\) -o -type s -printf '%P %y %m %U %G\\n' -o \\
-      -printf '%P %y %m %U %G %n %s %T@ %l\\n' | sort; find . -type f -exec sha256sum {} + | sort`,
-  );
 
 /** Mounts a folder on which every access blocks, until the returned file is closed. */
 function deadServer(folder: string): number {
@@ -78,33 +63,10 @@ function deadServer(folder: string): number {
   return server;
 }
 
-const files = `
-  head -c 300000 /dev/urandom >big; ln big link; chown 1000:2000 big; mkdir -p "a b/c"; echo x >"a b/$(printf 'new\\nline')"
-  echo x >"$(printf 'tab\\tand\\377byte')"; echo x >./-dash; chmod 4711 ./-dash; mkfifo pipe; mknod null c 1 3
-  ln -s /missing symlink; truncate -s 64M sparse; perl -MSocket -e 'socket(S, AF_UNIX, SOCK_STREAM, 0); bind(S, pack_sockaddr_un("socket"))'
-  chmod 700 "a b"; touch -d 2001-02-03 "a b/c" "a b"
-`;
-
 test('tasks that start together all get the volume', async (t) => {
   const host = newHost();
   const folders = await Promise.all([open(host, 1, true), open(host, 1, true), open(host, 1)]);
   t.is(new Set(folders).size, 1);
-});
-
-test('a copy has the same files, and the next one only what has changed', async (t) => {
-  const [from, to] = [newHost(), newHost()];
-  const source = await open(from, 1, true);
-  sh(source, files);
-  // Files that change while they are copied are always sent again: these are older.
-  await new Promise((resolve) => setTimeout(resolve, 4_000));
-  const first = await copy(from, to, 1, AHEAD);
-  t.true(first > 300_000 && first < 1_000_000, 'holes are not sent');
-  sh(source, 'rm -r "a b"; echo file >"a b"; mkdir more; mv ./-dash more/; echo new >more/new');
-  const last = await copy(from, to, 1, FINAL);
-  t.true(last < 100_000, `${last} bytes`);
-  const target = await open(to, 2);
-  t.is(listing(target), listing(source));
-  t.is(sh(target, 'du -k sparse').split('\t')[0], '0');
 });
 
 test('a node that handed the data over rejects its earlier tasks', async (t) => {
@@ -138,42 +100,19 @@ test('an interrupted copy is repeated, and the failed attempt’s files are repl
   t.is(listing(await open(to, 2)), listing(source));
 });
 
-test('a copy has no host files, even if a task replaces a folder with a link during it', async (t) => {
-  const [from, to] = [newHost(), newHost()];
-  const source = await open(from, 1, true);
-  const outside = mkdtempSync(join(root, 'outside'));
-  sh(outside, 'echo "of the host" >file');
-  // So many names that the sender has to wait for its reader before it reads the files.
-  sh(source, `mkdir a; echo x >a/file; seq -f "%0200.0f" 10000 | xargs touch`);
-  const receive = WorkReceiveVolume.create({ volumeId, epoch: 2, mode: AHEAD });
-  await to.prepare(receive);
-  const send = WorkSendVolume.create({ volumeId, epoch: 1, mode: AHEAD });
-  const sent: Uint8Array[] = [];
-  async function* swapping(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of from.send(send, [], signal)) {
-      sent.push(chunk);
-      if (sent.length === 3) sh(source, `mv a b; ln -s '${outside}' a`);
-      yield chunk;
-    }
-  }
-  await to.receive(receive, swapping(), signal);
-  t.true(sent.length > 3);
-  t.false(Buffer.concat(sent).includes('of the host'));
-});
-
 test('a copy changes no files outside of the volume', async (t) => {
   const [from, to] = [newHost(), newHost()];
   const target = lastData();
   const outside = mkdtempSync(join(root, 'outside'));
   sh(outside, 'echo kept >file');
   sh(await open(from, 1, true), `ln -s '${outside}' a`);
-  await copy(from, to, 1, AHEAD);
+  await copy(from, to, 1, FINAL);
   const receive = WorkReceiveVolume.create({ volumeId, epoch: 2, mode: AHEAD });
-  const base = await to.prepare(receive);
+  await to.prepare(receive);
   const part = (text: string): string => `${text.length}\n${text}`;
   const up = relative(target, outside);
   async function* made(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(`${base}${part('\td\0a\tl\0')}`);
+    yield Buffer.from(`${'0'.repeat(36)}${part('\td\0a\tl\0')}`);
     yield Buffer.from(part(`700 0 0 0 a/file\0` + `700 0 0 0 ${up}/file\0`));
     yield Buffer.alloc(10_240);
     await new Promise((resolve) => setTimeout(resolve, 200));
@@ -263,7 +202,7 @@ test('a volume whose state a newer version has written is left as it is', async 
 test('an archive restores the files; a broken one changes nothing', async (t) => {
   const host = newHost();
   const folder = await open(host, 1, true);
-  sh(folder, files);
+  sh(folder, allKinds);
   const before = listing(folder).replace(/^socket.*\n/m, '');
   const parts: Uint8Array[] = [];
   const request = WorkSendVolume.create({ volumeId, epoch: 1, mode: ARCHIVE });
@@ -287,7 +226,7 @@ test('an archive restores the files; a broken one changes nothing', async (t) =>
     message: /restoring the volume failed: the archive is incomplete/,
   });
   t.regex(sh(await open(host, 1), 'ls'), /later/);
-  t.is(sh(folder, 'ls ..'), '_data\ncopies\nstate.json\n', 'the disk may be full');
+  t.is(sh(folder, 'ls ..'), '_data\nstate.json\n', 'the disk may be full');
   await restore(3, archive);
   t.is(listing(await open(host, 3)), before);
 });
