@@ -16,6 +16,9 @@ interface ClosedPort {
 /** One problem per port of each node, with the nodes that cannot reach it. */
 export function portProblems(snapshot: NetworkSnapshot): readonly NetworkProblem[] {
   const apart = unreachablePairs(snapshot);
+  const silent = new Set(
+    snapshot.answers.filter(({ report }) => report === undefined).map(({ nodeId }) => nodeId),
+  );
   const closed = [...snapshot.reports].flatMap(([nodeId, { paths }]) =>
     paths
       .filter(({ kind, isAnswered }) => kind === PacketPathKind.NODE_PORT && !isAnswered)
@@ -26,7 +29,9 @@ export function portProblems(snapshot: NetworkSnapshot): readonly NetworkProblem
             ? { from: path.nodeId, at: nodeId, path }
             : { from: nodeId, at: path.nodeId, path },
       )
-      .filter(({ from, at, path }) => path.protocol !== 'udp' || !apart.has(`${from}/${at}`)),
+      .filter(({ from, at, path }) => path.protocol !== 'udp' || !apart.has(`${from}/${at}`))
+      // A node that gave no answer may have sent nothing.
+      .filter(({ from, path }) => !silent.has(from) || path.droppedBy !== undefined),
   );
   const byPort = Map.groupBy(closed, ({ at, path }) => `${at}/${path.port}/${path.protocol}`);
   return [...byPort.values()].map((items) => problemOf(snapshot, items));

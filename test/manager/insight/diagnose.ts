@@ -357,6 +357,18 @@ test('a closed port is named with both hosts, protocol and number', (t) => {
   );
 });
 
+test('packets that a node without an answer should have sent do not prove a closed port', (t) => {
+  const paths = [closedPort('n2', { to: '192.0.2.1', port: 4789, protocol: 'udp' })];
+  const answers = [
+    { nodeId: 'n1', report: report('n1', undefined, { paths }), error: '' },
+    { nodeId: 'n2', report: undefined, error: 'timed out' },
+  ];
+  t.deepEqual(
+    diagnose(answers, names).problems.map(({ check }) => check),
+    ['answer'],
+  );
+});
+
 test('a rule that closes a UDP port is named, unless the nodes cannot reach each other anyway', (t) => {
   const rule = { ...policy, chain: 'INPUT' };
   const vxlan = { to: '192.0.2.2', port: 4789, protocol: 'udp', droppedBy: rule };
