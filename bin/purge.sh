@@ -36,6 +36,8 @@ remove_containers() {
   for id in $(ctr content ls -q); do ctr content rm "$id" >/dev/null 2>&1 || :; done
   # Containers stopped by a reboot leave empty directories.
   rmdir "/var/lib/containerd/io.containerd.runtime.v2.task/$namespace"/* 2>/dev/null || :
+  # crun keeps compiled seccomp filters here.
+  rm -rf "/run/containerd/runc/$namespace/.cache"
   rmdir "/run/containerd/runc/$namespace" "/run/containerd/io.containerd.runtime.v2.task/$namespace" \
     "/var/lib/containerd/io.containerd.runtime.v2.task/$namespace" 2>/dev/null || :
   ctr namespaces rm "$namespace" >/dev/null 2>&1 ||

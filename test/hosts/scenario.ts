@@ -266,14 +266,13 @@ export async function testPackage(setting: Setting): Promise<void> {
   const moved = report.step('a volume moves with its data', [loaded], () => moveVolume(cluster));
   await Promise.all([...web, ...containers, moved]);
 
-  await Promise.all([
-    report.step('doctor host is clean', [installed], () =>
-      onEach(hosts, (host) => host.run('tsctl doctor host')),
-    ),
-    report.step('doctor network is clean', [loaded], () =>
-      tsctl('doctor', 'network', '--timeout', '4m'),
-    ),
-  ]);
+  // One after the other: each keeps a machine's only processor busy.
+  await report.step('doctor host is clean', [installed], () =>
+    onEach(hosts, (host) => host.run('tsctl doctor host')),
+  );
+  await report.step('doctor network is clean', [loaded], () =>
+    tsctl('doctor', 'network', '--timeout', '4m'),
+  );
   await report.step('a restart of systemd-networkd deletes no route or rule', [deployed], () =>
     restartNetworkd(cluster),
   );
