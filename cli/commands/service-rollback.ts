@@ -34,7 +34,11 @@ export const command: CommandModule = {
       const connection = await cli.connect();
       const service = await changeService(cli, connection, ref, () => target);
       cli.terminal.out(`${ref}\n`);
-      if (options.detach !== true)
+      if (service.jobStatus !== undefined && service.spec?.job?.schedule === undefined)
+        cli.terminal.err(
+          `tsctl: a rollback does not run a job: 'tsctl service trigger ${ref}' does\n`,
+        );
+      else if (options.detach !== true)
         await followService(cli, connection, service.id, {
           isQuiet: options.quiet === true,
           isRollback: true,

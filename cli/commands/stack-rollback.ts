@@ -13,10 +13,14 @@ interface Options {
 export const command: CommandModule = {
   configure(command, cli) {
     command
+      .description(
+        'Undoes the last deployment: the services that it changed return to what was running before it. Jobs are not ' +
+          'run, and data in volumes is not changed.',
+      )
       .argument('<STACK>', 'name of the stack')
       .option(
         '--to <revision>',
-        "restore this revision, see 'tsctl stack history' (default: the previous successful revision)",
+        "restore this revision, see 'tsctl stack history' (default: undo the last deployment)",
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services');

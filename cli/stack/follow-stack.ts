@@ -129,7 +129,7 @@ export async function followStack(
     for (;;) {
       const status = await statusOf(cli, connection, deployment);
       const { failedTaskId, failedRevision } = status;
-      // Fetch the output early: a rollback removes tasks, such as those of jobs that it reruns.
+      // Fetch the output early: a rollback removes tasks, such as those of jobs that have failed.
       if (failedTaskId !== '' && failedRevision === deployment.revision)
         output ??= lastOutput(cli, connection, failedTaskId);
       draw();

@@ -24,8 +24,10 @@ import type {
 import { checkedServiceSpec, invalid } from '#validation';
 import { digestsAfter, imagesToResolve, unresolvedWarning } from '../images/index.ts';
 import type { ImageToResolve, ResolvedImages } from '../images/index.ts';
+import { hasFinished, withSkippedRollback } from '../orchestrator/run-once.ts';
 import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, UpdateResult } from '../store/types.ts';
+import { isKnownToAll } from '../store/version-gate.ts';
 import { committed } from './committed.ts';
 import { generateName, isTaskChanged } from './normalise-spec.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
@@ -155,8 +157,11 @@ function updated(
   });
   const rollback = restored && rollbackStatus;
   const next = serviceAfter(current, { spec, imageDigests, nowMs, rollback });
+  if (restored === undefined) return next;
+  const isSkipped =
+    isKnownToAll(tx, 'Service.skippedVersion') && hasFinished(next, tx.tasksOfService(next.id));
   // A rollback does not wait for dependencies: they may be the reason for it.
-  return restored === undefined ? next : { ...next, dependencyStatus: undefined };
+  return { ...(isSkipped ? withSkippedRollback(next) : next), dependencyStatus: undefined };
 }
 
 /** Services: create, read, update with rollback, remove. */
@@ -247,7 +252,7 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
         const next = updated(tx, current, request, digests, nowMs);
         reviseService(tx, current, next, nowMs);
         if (next.specVersion !== current.specVersion)
-          restartDependents(tx, [next.spec?.name ?? ''], nowMs);
+          restartDependents(tx, [next.spec?.name ?? ''], nowMs, isRollback(request));
         return current.id;
       });
       const { value: serviceId } = result;

@@ -23,7 +23,6 @@ import {
   findStackRevision,
   removeLeftVolumes,
   removeStack,
-  isSameContent,
   requireRevision,
   restoreRevision,
   servicesOfStack,
@@ -32,7 +31,6 @@ import {
   usedByOthers,
   withKeptFiles,
 } from '../stacks/index.ts';
-import type { ReadTransaction } from '../store/types.ts';
 import { isOversize } from '../store/write-queue.ts';
 import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
@@ -84,21 +82,9 @@ function infoOf(revision: StackRevision, stack: Stack): StackRevisionInfo {
   });
 }
 
-/** The latest earlier revision that was deployed successfully and differs from the current one. */
-function previousGood(tx: ReadTransaction, stack: Stack): number {
-  const current = findStackRevision(tx, stack, stack.revision);
-  const found = stackRevisions(tx, stack.id).findLast(
-    (one) =>
-      one.number < stack.revision &&
-      one.status?.state === StackState.DEPLOYED &&
-      !isSameContent(one, current),
-  );
-  if (found !== undefined) return found.number;
-  throw new ClusterError(
-    'FAILED_PRECONDITION',
-    `stack ${stack.name} has no earlier revision that was deployed successfully`,
-  );
-}
+const noBaselineWarning =
+  'the deployment is too large to record what it replaces: a rollback restores the previous revision, without the' +
+  ' changes that were made by hand since then';
 
 export function stackHandlers(options: ControlOptions, resolve: ResolveImages): StackHandlers {
   const { store, clock, random, log } = options;
@@ -114,11 +100,14 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       const { digests, unknown } = await resolve(images, request.isImageUnresolved);
       // Write nothing if the client has cancelled the call in the meantime.
       signal.throwIfAborted();
-      const deployment = { ...request, spec, found: digests };
-      const result = await explained(
-        name,
-        store.update((tx) => deployStack(tx, deployment, { random, nowMs: clock.now() })),
-      );
+      const deployment = { ...request, spec, found: digests, hasBaseline: true };
+      const write = () =>
+        store.update((tx) => deployStack(tx, deployment, { random, nowMs: clock.now() }));
+      const result = await write().catch((error: unknown) => {
+        if (!isOversize(error)) throw error;
+        deployment.hasBaseline = false;
+        return explained(name, write());
+      });
       const { stackId, changes, left } = result.value;
       const stack = committed(result, 'stack', stackId);
       log.info('stack deployed', { stack: name, revision: stack.revision });
@@ -130,6 +119,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
             serviceWarnings(tx, service).map((text) => `${service.spec?.name ?? ''}: ${text}`),
           ),
           ...unknown.map((one) => unresolvedWarning(one, known)),
+          ...(deployment.hasBaseline ? [] : [noBaselineWarning]),
           ...(request.isPruning ? [] : left).map(
             (one) =>
               `service ${one} is no longer in the stack, and keeps running: --prune removes it`,
@@ -143,7 +133,6 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       const result = await store.update((tx) => {
         const stack = findStack(tx, ref);
         requireRevision(stack, revision);
-        const number = toRevision === 0 ? previousGood(tx, stack) : toRevision;
         if (stack.status?.state === StackState.REMOVING)
           throw new ClusterError('FAILED_PRECONDITION', `stack ${stack.name} is being removed`);
         const nowMs = clock.now();
@@ -151,8 +140,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
           status: StackStatus.create({ startedAtMs: nowMs }),
           deployment: StackDeployment.create({ isRollback: true }),
         };
-        const changes = restoreRevision(tx, stack, number, next, { random, nowMs });
-        return { stack, number, changes };
+        return { stack, ...restoreRevision(tx, stack, toRevision, next, { random, nowMs }) };
       });
       const { stack, number, changes } = result.value;
       log.info('stack rolled back by the user', { stack: stack.name, revision: number });

@@ -3,10 +3,11 @@ import { ClusterError, assert } from '#lib';
 import type { Ms } from '#lib';
 import { DependencyStatus, Service, ServiceSpec } from '#proto';
 import type { ImageDigest, UpdateStatus } from '#proto';
-import { withJobStatus } from '../orchestrator/job-runs.ts';
+import { withJobStatus, withoutRun } from '../orchestrator/job-runs.ts';
+import { hasFinished } from '../orchestrator/run-once.ts';
 import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { isJobSpec } from '../tasks/job-config.ts';
+import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { withSpec } from './next-service.ts';
 import { keepCredentials } from './normalise-spec.ts';
 import { resolveDependencies, waitingForAll } from './service-dependencies.ts';
@@ -91,6 +92,7 @@ export interface ServiceChange {
 export function serviceAfter(current: Service, change: ServiceChange): Service {
   const { spec, imageDigests, nowMs, rollback } = change;
   const next = withSpec(current, spec, imageDigests, rollback);
+  if (rollback !== undefined && isUnscheduledJob(spec)) return withoutRun(next, current, nowMs);
   return isJobSpec(spec) ? withJobStatus(next, current, nowMs) : next;
 }
 
@@ -102,12 +104,14 @@ export const withNewTasks = (spec: ServiceSpec): ServiceSpec =>
 
 /**
  * Restarts the dependents that are set to restart with the services in `names`, whose tasks an update replaces. Each
- * waits for all of its dependencies that get new tasks. `replaced`: services whose tasks are replaced anyway.
+ * waits for all of its dependencies that get new tasks. `replaced`: services whose tasks are replaced anyway. A
+ * rollback does not restart jobs and services that have finished.
  */
 export function restartDependents(
   tx: WriteTransaction,
   names: readonly string[],
   nowMs: Ms,
+  isRollback: boolean,
   replaced: ReadonlySet<string> = new Set(),
 ): void {
   const changing = new Set(names.map((name) => name.toLowerCase()));
@@ -117,6 +121,11 @@ export function restartDependents(
     for (const service of tx.byIndex('service', 'restartedWith', name)) {
       const { spec, isRemoving } = service;
       if (spec?.task === undefined || isRemoving || changing.has(spec.name.toLowerCase())) continue;
+      if (
+        isRollback &&
+        (isUnscheduledJob(spec) || hasFinished(service, tx.tasksOfService(service.id)))
+      )
+        continue;
       changing.add(spec.name.toLowerCase());
       if (!replaced.has(spec.name)) restarted.push(service);
     }
@@ -127,7 +136,10 @@ export function restartDependents(
       .map((one) => one.service)
       .filter((name) => changing.has(name.toLowerCase()));
     const waitingFor = [...new Set([...(dependencyStatus?.waitingFor ?? []), ...awaited])];
-    const status = DependencyStatus.create({ waitingFor });
+    const status = DependencyStatus.create({
+      waitingFor,
+      wasStopped: dependencyStatus?.wasStopped === true,
+    });
     reviseService(tx, service, { ...next, dependencyStatus: status }, nowMs);
   }
 }

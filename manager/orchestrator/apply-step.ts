@@ -5,6 +5,7 @@ import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isActive } from './job-runs.ts';
 import type { Change, Step } from './plan.ts';
+import { isHalted } from '../tasks/halted.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { statusWith } from '../tasks/task-state.ts';
 
@@ -12,6 +13,7 @@ function isStillValid(tx: ReadTransaction, step: Step): boolean {
   if (step.specVersion === undefined) return true;
   const service = tx.get('service', step.serviceId);
   if (service === undefined || service.isRemoving) return false;
+  if (isHalted(service) && step.changes.some(({ kind }) => kind !== 'desire')) return false;
   return (
     service.specVersion === step.specVersion &&
     step.changes.every((one) => isJobUnchanged(tx, service, one))

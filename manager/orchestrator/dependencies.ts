@@ -1,31 +1,35 @@
 /** Lets services start once their dependencies are satisfied. A condition that was met once is not rechecked. */
 import type { Ms } from '#lib';
 import { DependencyCondition, DependencyStatus, NodeState, TaskState } from '#proto';
-import { UpdateState } from '#proto';
+import { RestartCondition, UpdateState } from '#proto';
 import type { JobStatus, Service, ServiceDependency, Task } from '#proto';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import type { Commit, StoreEvent, Subscription } from '../store/types.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
+import { isSkipped } from '../tasks/halted.ts';
 import { isJob } from '../tasks/job-config.ts';
-import { isGlobal, replicasOf } from '../tasks/service-config.ts';
+import { isGlobal, replicasOf, restartConfigOf } from '../tasks/service-config.ts';
 import { slotKeyOf } from '../tasks/slot.ts';
+import { TaskComparer } from '../tasks/task-comparer.ts';
 import { isWanted, stateOf } from '../tasks/task-state.ts';
 import { isUpdating, updateStateOf } from '../tasks/update-state.ts';
 import { judgeGlobal } from './global.ts';
 import { isActive } from './job-runs.ts';
 import { isRelevantNodeChange } from './node-table.ts';
-import { progressOf } from './service-progress.ts';
+import { isGivenUp } from './restart.ts';
+import { filledSlots, hasFailedForGood, progressOf } from './service-progress.ts';
 import type { ServiceProgress } from './service-progress.ts';
 
-/** Whether every slot has a task that has been started with the current spec. */
-function hasStarted(tx: ReadTransaction, service: Service): boolean {
+/** Whether every slot has a task that has been started with the current spec. It may have exited since. */
+function hasStarted(tx: ReadTransaction, service: Service, tasks: readonly Task[]): boolean {
   if (isWaiting(service)) return false;
+  if (isSkipped(service)) return true;
   const run = service.jobStatus?.lastRun ?? 0;
-  const started = new Set<string>();
+  const started = new Set(isJob(service) ? [] : finishedSlots(tx, service, tasks));
   let isOldLeft = false;
-  for (const task of tx.tasksOfService(service.id)) {
+  for (const task of tasks) {
     const hasBegun = stateOf(task) >= TaskState.STARTING && stateOf(task) <= TaskState.COMPLETE;
     if (task.jobRun === run && isWanted(task) && hasBegun) started.add(slotKeyOf(task));
     const isOnDownNode =
@@ -38,6 +42,23 @@ function hasStarted(tx: ReadTransaction, service: Service): boolean {
     ? [...tx.list('node')].filter((node) => judgeGlobal(service, node) === 'run').length
     : replicasOf(service);
   return started.size >= nodes;
+}
+
+/** The keys of the slots whose task has run with the current spec, has exited, and is not restarted. */
+function finishedSlots(
+  tx: ReadTransaction,
+  service: Service,
+  tasks: readonly Task[],
+): readonly string[] {
+  const restart = restartConfigOf(service.spec?.task);
+  if (restart.condition === RestartCondition.ANY && restart.attemptsMax === 0) return [];
+  const comparer = new TaskComparer(service, (id) => tx.get('node', id));
+  return [...filledSlots(tasks)].flatMap(([key, members]) => {
+    const last = members.at(-1);
+    if (last === undefined || comparer.isOutdated(last)) return [];
+    const hasExited = stateOf(last) === TaskState.COMPLETE || stateOf(last) === TaskState.FAILED;
+    return hasExited && isGivenUp(members, last, restart) ? key : [];
+  });
 }
 
 /** Whether the task is waiting to be replaced by an update. */
@@ -58,13 +79,15 @@ export function judgeDependency(
     return isOptional
       ? { kind: 'done' }
       : { kind: 'failed', message: 'it does not exist', task: undefined };
-  if (condition === DependencyCondition.STARTED)
-    return hasStarted(tx, service)
-      ? { kind: 'done' }
-      : { kind: 'under-way', recheckAtMs: Infinity };
+  if (service.isStopped) return { kind: 'under-way', recheckAtMs: Infinity };
+  const tasks = [...tx.tasksOfService(service.id)];
+  if (condition === DependencyCondition.STARTED) {
+    if (hasStarted(tx, service, tasks)) return { kind: 'done' };
+    if (!hasFailedForGood(service, tasks)) return { kind: 'under-way', recheckAtMs: Infinity };
+  }
   const progress = progressOf({
     service,
-    tasks: tx.tasksOfService(service.id),
+    tasks,
     nowMs,
     sinceMs: service.meta?.createdAtMs ?? 0,
     // A service that was rolled back still satisfies the dependency.
@@ -134,7 +157,9 @@ function update(tx: WriteTransaction, serviceId: string, judge: Judge, nowMs: Ms
   const isOver = waitingFor.length === 0;
   tx.update('service', {
     ...service,
-    dependencyStatus: DependencyStatus.create({ waitingFor, endedAtMs: isOver ? nowMs : 0 }),
+    dependencyStatus: DependencyStatus.create(
+      isOver ? { endedAtMs: nowMs } : { ...service.dependencyStatus, waitingFor },
+    ),
     jobStatus: isOver ? released(service.jobStatus, nowMs) : service.jobStatus,
   });
 }

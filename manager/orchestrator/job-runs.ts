@@ -5,6 +5,7 @@ import type { JobSchedule, Service } from '#proto';
 import { lastDueMs, nextStartMs } from '#validation';
 import { runsKeptOf, scheduleOf } from '../tasks/job-config.ts';
 import { clockDifferenceMaxMs } from '../tasks/past-time.ts';
+import { isGlobal } from '../tasks/service-config.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 
 /** Maximum runs in progress per job; further starts are skipped. */
@@ -45,6 +46,29 @@ export function withJobStatus(service: Service, before: Service | undefined, now
   if (isSameTime(scheduleOf(before?.spec), schedule)) return { ...job, jobStatus: status };
   const nextStartAtMs = schedule.isSuspended ? 0 : nextStartMs(schedule, nowMs);
   return { ...job, jobStatus: { ...status, nextStartAtMs } };
+}
+
+/**
+ * An unscheduled job after a rollback, which does not run it: an old migration must not meet a new schema. A run that
+ * has not completed is replaced by a skipped one, so that nothing waits for the job.
+ */
+export function withoutRun(service: Service, before: Service | undefined, nowMs: Ms): Service {
+  const status = before?.jobStatus ?? JobStatus.create();
+  const job = { ...service, updateStatus: undefined, dependencyStatus: undefined };
+  const isComplete = status.runs.at(-1)?.state === JobRunState.COMPLETE;
+  // A global job would run the restored spec on the nodes that join.
+  const isSettled = !isGlobal(service) || before?.specVersion === service.specVersion;
+  if (isComplete && isSettled && scheduleOf(before?.spec) === undefined)
+    return { ...job, jobStatus: status };
+  const lastRun = status.lastRun + 1;
+  const run = JobRun.create({
+    number: lastRun,
+    state: JobRunState.COMPLETE,
+    isSkipped: true,
+    startedAtMs: nowMs,
+    finishedAtMs: nowMs,
+  });
+  return { ...job, jobStatus: { ...status, lastRun, nextStartAtMs: 0, runs: [run] } };
 }
 
 /** The status with a run that the user has asked for. */

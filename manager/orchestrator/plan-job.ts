@@ -135,7 +135,8 @@ function planRun(
   slots: readonly Slot[],
   quota: RunQuota,
 ): RunPlan {
-  const isContinuing = isGlobal(service) && scheduleOf(service.spec) === undefined;
+  const isContinuing =
+    isGlobal(service) && !run.isSkipped && scheduleOf(service.spec) === undefined;
   const isOver = !isActive(run) && !(isContinuing && run.state === JobRunState.COMPLETE);
   const still: RunPlan = { run, steps: [], slotRechecks: [], isUnfinished: false };
   if (isOver) return { ...still, steps: stopAll(service, slots, 'the run has ended') };

@@ -16,12 +16,13 @@ import { removalSteps } from './removal-steps.ts';
 import { divideOrdered } from './ordered-slots.ts';
 import { divideReplicated } from './replicated.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
+import { isHalted } from '../tasks/halted.ts';
 import { isJob } from '../tasks/job-config.ts';
 import { isGlobal, isOrdered, replicasOf } from '../tasks/service-config.ts';
 import { isFilled, membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
 import { TaskComparer } from '../tasks/task-comparer.ts';
-import { isWanted } from '../tasks/task-state.ts';
+import { isWanted, stateOf } from '../tasks/task-state.ts';
 
 const unlimited: SlotQuota = { slotsMax: Infinity, isLate: () => false };
 
@@ -40,10 +41,23 @@ export function planService(
   quota: SlotQuota = unlimited,
 ): ServicePlan {
   if (service.isRemoving) return planRemoval(service.id, slots);
+  if (isHalted(service)) return planHalt(service, slots);
   if (isJob(service)) return planJob(context, service, slots, quota);
   return isGlobal(service)
     ? planGlobal(context, service, slots, quota)
     : planReplicated(context, service, slots, quota);
+}
+
+/** Stops all tasks. They stay in their slots, so that logs, slot numbers and addresses are kept. */
+function planHalt(service: Service, slots: Slots): ServicePlan {
+  const message = service.isStopped ? 'its stack was stopped' : 'the service was rolled back';
+  const steps = [...slots.values()].flatMap((slot) => {
+    const changes = membersOf(slot)
+      .filter((task) => isWanted(task) && stateOf(task) !== TaskState.COMPLETE)
+      .map((task) => desire(task, TaskState.SHUTDOWN, message));
+    return changes.length === 0 ? [] : [stepOf(service, changes)];
+  });
+  return { ...emptyPlan, steps, isUnfinished: false };
 }
 
 function planReplicated(

@@ -19,6 +19,7 @@ import type { Plan, Step, PlanContext } from './plan.ts';
 import { planOneNode, planOneSlot, planRemoval, planService } from './plan-service.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
+import { isHalted } from '../tasks/halted.ts';
 import { isJob } from '../tasks/job-config.ts';
 import { isGlobal, isOrdered, replicasOf } from '../tasks/service-config.ts';
 import { isFilled, slotKeyOf } from '../tasks/slot.ts';
@@ -50,7 +51,7 @@ function stepQuota(slots: number, steps: number): number {
 }
 
 const isOpen = (service: Service): boolean =>
-  isUpdating(service) || isUpdatePaused(service) || isWaiting(service);
+  isUpdating(service) || isUpdatePaused(service) || isWaiting(service) || isHalted(service);
 
 export class ServiceOrchestrator implements LeaderLoop {
   readonly #options: LoopDependencies;

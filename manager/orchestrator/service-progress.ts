@@ -17,6 +17,7 @@ import { judgeGlobal } from './global.ts';
 import { isGivenUp, ranSinceMs } from './restart.ts';
 import { lateAtMs } from './update-slot.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
+import { isSkipped } from '../tasks/halted.ts';
 import { isJob, scheduleOf } from '../tasks/job-config.ts';
 import { isGlobal, monitorMs, replicasOf, restartConfigOf } from '../tasks/service-config.ts';
 import { pastTime } from '../tasks/past-time.ts';
@@ -153,7 +154,7 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
 }
 
 /** The members of each non-empty slot, by key. */
-function filledSlots(tasks: readonly Task[]): ReadonlyMap<string, readonly Task[]> {
+export function filledSlots(tasks: readonly Task[]): ReadonlyMap<string, readonly Task[]> {
   const slots = new Map<string, Task[]>();
   for (const task of tasks) {
     const key = slotKeyOf(task);
@@ -172,6 +173,7 @@ function filledSlots(tasks: readonly Task[]): ReadonlyMap<string, readonly Task[
 
 /** Whether its job has failed, or a slot is empty and will not be restarted. This lasts until the service changes. */
 export function hasFailedForGood(service: Service, tasks: Iterable<Task>): boolean {
+  if (service.isStopped || isSkipped(service)) return false;
   if (isJob(service)) return jobProgress(service, []).kind === 'failed';
   const restart = restartConfigOf(service.spec?.task);
   if (restart.condition === RestartCondition.ANY && restart.attemptsMax === 0) return false;
@@ -200,7 +202,9 @@ function isOnlyDownNodesLeft({ service, node }: ProgressInput, tasks: readonly T
 
 export function progressOf(input: ProgressInput): ServiceProgress {
   const { service, isRollback } = input;
+  if (service.isStopped) return done;
   if (isWaiting(service)) return underWay();
+  if (isSkipped(service)) return done;
   const tasks = [...input.tasks];
   if (isJob(service)) return jobProgress(service, tasks);
   const ofUpdate = updateProgress(service, tasks, isRollback);

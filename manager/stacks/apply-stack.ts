@@ -33,10 +33,14 @@ import {
   withNewTasks,
 } from '../control/write-service.ts';
 import { areSameDigests } from '../images/index.ts';
+import { withoutRun } from '../orchestrator/job-runs.ts';
+import { hasFinished, withSkippedRollback } from '../orchestrator/run-once.ts';
 import { hasFailedForGood } from '../orchestrator/service-progress.ts';
 import { removeWithRevisions, reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { isJobSpec, scheduleOf } from '../tasks/job-config.ts';
+import { isKnownToAll } from '../store/version-gate.ts';
+import { isSkipped } from '../tasks/halted.ts';
+import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 
@@ -50,6 +54,8 @@ export interface StackContent {
   readonly removed: ReadonlySet<string>;
   /** The status of changed services if this is a rollback. */
   readonly rollback?: UpdateStatus;
+  /** In a rollback: the services that run once, and had already done so with these specs, by name. */
+  readonly finished?: ReadonlySet<string>;
 }
 
 export interface Surroundings {
@@ -207,8 +213,7 @@ class StackWriter {
       this.#note('service', spec, () => {
         if (created.has(spec.name)) return this.#createService(spec);
         const kind = this.#updateService(spec);
-        if (kind === UNCHANGED && isJobSpec(spec) && scheduleOf(spec) === undefined)
-          jobs.push(spec.name);
+        if (kind === UNCHANGED && isUnscheduledJob(spec)) jobs.push(spec.name);
         return kind;
       });
     for (const { name } of specs) {
@@ -229,7 +234,14 @@ class StackWriter {
     const tx = this.#tx;
     const versionOf = (name: string): number => tx.serviceByName(name)?.specVersion ?? 0;
     const before = this.changes.map(({ name }) => versionOf(name));
-    restartDependents(tx, [...this.#replaced], this.#surroundings.nowMs, this.#replaced);
+    const isRollback = this.#content.rollback !== undefined;
+    restartDependents(
+      tx,
+      [...this.#replaced],
+      this.#surroundings.nowMs,
+      isRollback,
+      this.#replaced,
+    );
     this.changes.forEach((change, at) => {
       const isRestarted = change.type === 'service' && versionOf(change.name) !== before[at];
       if (isRestarted) this.changes[at] = { ...change, kind: UPDATED };
@@ -241,9 +253,26 @@ class StackWriter {
     const resolved = resolveReferences(this.#tx, spec);
     const digests = this.#content.digestsOf(spec, undefined);
     const { id, meta } = placeholder;
-    const created = newService(id, resolved, digests, this.#surroundings.nowMs);
-    this.#tx.update('service', { ...created, meta });
+    this.#tx.update('service', { ...this.#newService(id, resolved, digests), meta });
     return CREATED;
+  }
+
+  #newService(id: string, spec: ServiceSpec, digests: readonly ImageDigest[]): Service {
+    const { nowMs } = this.#surroundings;
+    const service = newService(id, spec, digests, nowMs);
+    if (this.#content.rollback === undefined) return service;
+    return isUnscheduledJob(spec) ? withoutRun(service, undefined, nowMs) : this.#restored(service);
+  }
+
+  /** A rollback does not run a service again that runs once. */
+  #restored(service: Service): Service {
+    const tx = this.#tx;
+    const { rollback, finished } = this.#content;
+    if (rollback === undefined || !isKnownToAll(tx, 'Service.skippedVersion')) return service;
+    const isFinished =
+      finished?.has(service.spec?.name ?? '') === true ||
+      hasFinished(service, tx.tasksOfService(service.id));
+    return isFinished ? { ...withSkippedRollback(service), dependencyStatus: undefined } : service;
   }
 
   #present({ name }: ServiceSpec): Service {
@@ -261,7 +290,7 @@ class StackWriter {
       // Its tasks are removed, and do not count as those of the new service.
       removeWithRevisions(tx, present.id);
       const digests = this.#content.digestsOf(given, present);
-      tx.create('service', newService(this.#newId(), resolveReferences(tx, given), digests, nowMs));
+      tx.create('service', this.#newService(this.#newId(), resolveReferences(tx, given), digests));
       return UPDATED;
     }
     const { rollback } = this.#content;
@@ -272,10 +301,21 @@ class StackWriter {
     const found = this.#content.digestsOf(given, present);
     const imageDigests = areSameDigests(found, present.imageDigests) ? present.imageDigests : found;
     const isChanged = isTaskChanged(old, wanted) || imageDigests !== present.imageDigests;
+    const isNotRun = rollback !== undefined && isUnscheduledJob(wanted);
     const isRetried =
-      !isChanged && !present.isRemoving && hasFailedForGood(present, tx.tasksOfService(present.id));
-    const spec = isRetried ? withNewTasks(wanted) : wanted;
+      !isChanged &&
+      !isNotRun &&
+      !present.isRemoving &&
+      hasFailedForGood(present, tx.tasksOfService(present.id));
+    // The tasks of a skipped service may be those of a failed deployment with this same spec.
+    const isForced = isRetried || (isChanged && isSkipped(present) && rollback === undefined);
+    const spec = isForced ? withNewTasks(wanted) : wanted;
     const isReplacing = isChanged || isRetried;
+    if (isNotRun && !isReplacing && !present.isRemoving && isSame(spec, old)) {
+      const stopped = withoutRun(present, present, nowMs);
+      if (stopped.jobStatus !== present.jobStatus) tx.update('service', stopped);
+      return UNCHANGED;
+    }
     const base = isReplacing ? present : this.#resumed(present);
     if (!isReplacing && !present.isRemoving && isSame(spec, old)) {
       if (base === present) return UNCHANGED;
@@ -286,14 +326,13 @@ class StackWriter {
       spec,
       imageDigests,
       nowMs,
-      rollback: isReplacing ? rollback : undefined,
+      rollback: isReplacing || isNotRun ? rollback : undefined,
     });
-    if (isReplacing) this.#replaced.add(spec.name);
-    const isJob = isJobSpec(spec);
-    const waiting = isReplacing || isJob ? waitingForAll(spec) : present.dependencyStatus;
-    // A job may need what the rollback restores.
-    const dependencyStatus = rollback === undefined || isJob ? waiting : undefined;
-    const revised = { ...withoutUnusedPorts(next), isRemoving: false, dependencyStatus };
+    const waiting = isReplacing || isJobSpec(spec) ? waitingForAll(spec) : present.dependencyStatus;
+    const dependencyStatus = rollback === undefined ? waiting : undefined;
+    const written = { ...withoutUnusedPorts(next), isRemoving: false, dependencyStatus };
+    const revised = isReplacing ? this.#restored(written) : written;
+    if (isReplacing && !isNotRun && !isSkipped(revised)) this.#replaced.add(spec.name);
     reviseService(tx, present, revised, nowMs);
     return UPDATED;
   }

@@ -63,7 +63,7 @@ export const hasFailures = (tx: ReadTransaction, { id, revision }: Stack): boole
 
 /**
  * Decides which objects to remove. Without pruning, these are only objects added after the restored revision, and
- * networks, secrets and configs that only failed deployments had.
+ * networks, secrets and configs that only failed deployments had. An undone deployment lists what it had added.
  */
 function wantedOf(tx: ReadTransaction, stack: Stack): Wanted {
   const isAll = stack.status?.state === StackState.REMOVING || stack.deployment?.isPruning === true;
@@ -84,6 +84,13 @@ function wantedOf(tx: ReadTransaction, stack: Stack): Wanted {
   const failed = namesOf((one) => failures.has(one));
   const isLeft = (type: Type, name: string): boolean =>
     type !== 'services' && failed.get(type)?.has(name) === true && !good.get(type)?.has(name);
+  const undone = stack.deployment?.isRollback === true ? present?.undone : undefined;
+  if (undone !== undefined)
+    return {
+      isUnwanted: (type, name) =>
+        (type !== 'volumes' && undone[type].includes(name)) ||
+        (wanted.get(type)?.has(name) !== true && isLeft(type, name)),
+    };
   return {
     isUnwanted: (type, name) =>
       wanted.get(type)?.has(name) !== true && (isAll || isAdded(type, name) || isLeft(type, name)),
@@ -143,6 +150,13 @@ const isRollingBack = ({ status, deployment }: Stack): boolean =>
 /** The services that a rollback in progress will remove, e.g. the failed one, which is kept briefly for its logs. */
 export function leftByRollback(tx: ReadTransaction, stack: Stack): (name: string) => boolean {
   if (!isRollingBack(stack)) return () => false;
+  const wanted = wantedOf(tx, stack);
+  return (name) => wanted.isUnwanted('services', name);
+}
+
+/** The services that are about to be removed, by a rollback or by the pruning after a deployment. */
+export function leftForRemoval(tx: ReadTransaction, stack: Stack): (name: string) => boolean {
+  if (!isRollingBack(stack) && stack.deployment?.isCleaning !== true) return () => false;
   const wanted = wantedOf(tx, stack);
   return (name) => wanted.isUnwanted('services', name);
 }

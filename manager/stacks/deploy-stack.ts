@@ -1,4 +1,4 @@
-/** Deploys a stack, or restores one of its revisions, in one transaction. The leader tracks its progress. */
+/** Deploys a stack in one transaction. The leader tracks its progress. */
 import { ClusterError, newId } from '#lib';
 import type { Ms } from '#lib';
 import {
@@ -6,33 +6,26 @@ import {
   StackChange,
   StackChangeKind,
   StackDeployment,
-  StackServiceState,
-  StackSpec,
   StackState,
   StackStatus,
-  UpdateState,
-  UpdateStatus,
 } from '#proto';
-import type { ImageDigest, PortConfig, Service, ServiceSpec, StackRevision } from '#proto';
-import { resolveReferences } from '../control/write-service.ts';
+import type {
+  ImageDigest,
+  PortConfig,
+  Service,
+  ServiceSpec,
+  StackRevision,
+  StackSpec,
+} from '#proto';
 import { portKey, publishedPortsOf } from '../store/network-keys.ts';
-import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { isSame } from '../tasks/task-comparer.ts';
+import type { WriteTransaction } from '../store/types.ts';
 import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
+import { recordBaseline } from './baseline.ts';
 import { leftByRollback } from './clean-stack.ts';
-import { deployedService } from './deployment-outcome.ts';
 import { requireNoRenamedWriter } from './renamed-writers.ts';
 import { serviceDigests } from './stack-images.ts';
-import {
-  addRevision,
-  contentOf,
-  findStackRevision,
-  isSameContent,
-  leftServices,
-  revisionNow,
-  specsSince,
-} from './stack-revisions.ts';
+import { addRevision, findStackRevision, isSameContent, revisionNow } from './stack-revisions.ts';
 
 export interface Deployment {
   /** As returned by `checkedStack`. */
@@ -45,6 +38,8 @@ export interface Deployment {
   readonly keepsFailed: boolean;
   /** 0 = none. */
   readonly timeoutMs: Ms;
+  /** False for a deployment that is too large to record what it replaces. */
+  readonly hasBaseline: boolean;
 }
 
 export interface Deployed {
@@ -74,7 +69,7 @@ function requireDeployable(stack: Stack, basedOn: number | undefined): void {
 }
 
 /** Services that are no longer in the spec are removed at the end; these must go first, as others take their ports. */
-function withPortConflicts(
+export function withPortConflicts(
   left: readonly Service[],
   specs: readonly ServiceSpec[],
 ): readonly string[] {
@@ -95,7 +90,7 @@ export interface Next {
 }
 
 /** Writes the stack with its next revision. */
-function writeStack(
+export function writeStack(
   tx: WriteTransaction,
   present: Stack,
   revision: StackRevision,
@@ -104,10 +99,12 @@ function writeStack(
   const before =
     present.revision === 0 ? undefined : findStackRevision(tx, present, present.revision);
   // The history records how each deployment ended.
-  if (before !== undefined && before.status === undefined)
+  if (before !== undefined && (before.status === undefined || before.baseline !== undefined))
     tx.update('stackRevision', {
       ...before,
+      baseline: undefined,
       status:
+        before.status ??
         ended ??
         StackStatus.create({
           ...present.status,
@@ -141,6 +138,7 @@ export function deployStack(
   ]);
   const staying = left.filter((one) => !removed.has(one.spec?.name ?? ''));
   requireNoRenamedWriter(tx, spec.services, staying);
+  const baselineNow = recordBaseline(tx, spec.name, [spec]);
   const changes = applyStack(
     tx,
     {
@@ -185,119 +183,15 @@ export function deployStack(
   writeStack(
     tx,
     present,
-    { ...revision, keepsLeft: !isPruning },
+    {
+      ...revision,
+      keepsLeft: !isPruning,
+      baseline: deployment.hasBaseline ? baselineNow() : undefined,
+    },
     {
       status: StackStatus.create({ state: StackState.DEPLOYING, startedAtMs: nowMs }),
       deployment: options,
     },
   );
   return { stackId, changes: reported, left: leftNames };
-}
-
-/** The services that were changed or removed outside the stack since the current deployment, by name. */
-function changedByOthers(
-  tx: ReadTransaction,
-  { services }: StackRevision,
-  spec: StackSpec,
-): ReadonlySet<string> {
-  const isOurs = (at: number): boolean => {
-    const state = services[at];
-    return state !== undefined && deployedService(tx, state) !== undefined;
-  };
-  return new Set(spec.services.flatMap(({ name }, at) => (isOurs(at) ? [] : [name])));
-}
-
-/** `spec` with the number of replicas that the service has now, if it was scaled after `deployed`. */
-function asScaled(
-  tx: ReadTransaction,
-  spec: ServiceSpec,
-  deployed: ServiceSpec | undefined,
-): ServiceSpec {
-  const mode = tx.serviceByName(spec.name)?.spec?.mode;
-  const isScaled =
-    mode !== undefined && deployed?.mode?.kind === mode.kind && !isSame(mode, deployed.mode);
-  return isScaled && spec.mode?.kind === mode.kind ? { ...spec, mode } : spec;
-}
-
-/** Whether the networks, secrets and configs of the service exist. */
-function isResolvable(tx: ReadTransaction, spec: ServiceSpec): boolean {
-  try {
-    resolveReferences(tx, spec);
-    return true;
-  } catch (error) {
-    if (error instanceof ClusterError) return false;
-    throw error;
-  }
-}
-
-/**
- * Makes an earlier revision the current one. After a failed deployment, `failed` names the service that failed, which
- * is kept for a while if it is new, and services that were changed outside the stack in the meantime are not touched.
- */
-export function restoreRevision(
-  tx: WriteTransaction,
-  stack: Stack,
-  number: number,
-  next: Next,
-  surroundings: Surroundings,
-  failed?: string,
-): readonly StackChange[] {
-  const { nowMs } = surroundings;
-  const earlier = findStackRevision(tx, stack, number);
-  const spec = contentOf(tx, earlier);
-  const lost = [...spec.secrets, ...spec.configs].find(({ data }) => data.length === 0);
-  if (lost !== undefined)
-    throw new ClusterError(
-      'NOT_FOUND',
-      `revision ${number} of stack ${stack.name} cannot be restored: ${lost.spec?.name ?? ''} has since been removed`,
-    );
-  const present = findStackRevision(tx, stack, stack.revision);
-  const { services: deployed } = StackSpec.decode(present.spec);
-  const others =
-    failed === undefined
-      ? new Set<string>()
-      : changedByOthers(tx, present, StackSpec.decode(present.spec));
-  const added = new Set(
-    specsSince(tx, stack, number).flatMap((one) => one.services.map(({ name }) => name)),
-  );
-  const left = [...leftServices(tx, stack, number)].filter(([name]) => added.has(name));
-  const digests = new Map([
-    ...spec.services.map(
-      ({ name }, at) => [name, earlier.services[at]?.imageDigests ?? []] as const,
-    ),
-    ...left.map(([name, { imageDigests }]) => [name, imageDigests] as const),
-  ]);
-  const restorable = left.map(([, one]) => one.spec).filter((one) => isResolvable(tx, one));
-  const services = [...spec.services, ...restorable]
-    .filter(({ name }) => !others.has(name))
-    .map((one) =>
-      asScaled(
-        tx,
-        one,
-        deployed.find(({ name }) => name === one.name),
-      ),
-    );
-  const unwanted = [...added].filter((name) => !digests.has(name) && !others.has(name));
-  const known = servicesOfStack(tx, stack.name).filter(({ spec: one }) => one?.name === failed);
-  const isKept = withPortConflicts(known, services).length === 0;
-  const changes = applyStack(
-    tx,
-    {
-      spec: { ...spec, services },
-      digestsOf: ({ name }) => digests.get(name) ?? [],
-      removed: new Set(unwanted.filter((name) => name !== failed || !isKept)),
-      rollback: UpdateStatus.create({
-        state: UpdateState.ROLLBACK_STARTED,
-        startedAtMs: nowMs,
-        message: `rollback of stack ${stack.name} to revision ${number}`,
-      }),
-    },
-    surroundings,
-  );
-  const revision = revisionNow(tx, stack.id, stack.revision + 1, spec);
-  const states = revision.services.map((state, at) =>
-    others.has(spec.services[at]?.name ?? '') ? StackServiceState.create() : state,
-  );
-  writeStack(tx, stack, { ...revision, services: states, restoredRevision: number }, next);
-  return changes;
 }

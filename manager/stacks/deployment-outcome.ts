@@ -3,6 +3,7 @@ import type { Ms } from '#lib';
 import { StackState, TaskState, UpdateState } from '#proto';
 import type { Service, Stack, StackRevision, StackServiceState } from '#proto';
 import { progressOf } from '../orchestrator/service-progress.ts';
+import { revisionOf } from '../revisions/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
 import { byAge } from '../tasks/slot.ts';
@@ -34,15 +35,17 @@ function isRolledBack(service: Service): boolean {
 
 /**
  * The service, unless it was changed or removed outside the stack since the deployment: then it is no longer tracked.
- * If the service rolled itself back, it is still returned, since that fails the deployment.
+ * If the service rolled itself back, it is still returned, since that fails the deployment. Forced updates and rotations
+ * of secrets are no such change: its tasks still have the spec that was deployed.
  */
 export function deployedService(
   tx: ReadTransaction,
-  { id, specVersion }: StackServiceState,
+  { id, specVersion, revision }: StackServiceState,
 ): Service | undefined {
   const service = tx.get('service', id);
-  if (service === undefined || service.isRemoving) return undefined;
-  return service.specVersion === specVersion || isRolledBack(service) ? service : undefined;
+  if (service === undefined || service.isRemoving || specVersion === 0) return undefined;
+  const isSame = service.specVersion === specVersion || revisionOf(service).number === revision;
+  return isSame || isRolledBack(service) ? service : undefined;
 }
 
 export function deploymentOutcome(

@@ -3,8 +3,9 @@
  */
 export { removeListed, servicesOfStack } from './apply-stack.ts';
 export { removeLeftVolumes, removeStack, usedByOthers } from './clean-stack.ts';
-export { deployStack, requireRevision, restoreRevision } from './deploy-stack.ts';
+export { deployStack, requireRevision } from './deploy-stack.ts';
 export { withKeptFiles } from './kept-files.ts';
+export { restoreRevision } from './restore-stack.ts';
 export { stackImagesToResolve } from './stack-images.ts';
 export { StackLoop } from './stack-loop.ts';
-export { contentOf, findStackRevision, isSameContent, stackRevisions } from './stack-revisions.ts';
+export { contentOf, findStackRevision, stackRevisions } from './stack-revisions.ts';

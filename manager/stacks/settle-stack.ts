@@ -5,8 +5,8 @@ import type { Stack } from '#proto';
 import type { WriteTransaction } from '../store/types.ts';
 import { hasFailures } from './clean-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
-import { restoreRevision } from './deploy-stack.ts';
 import type { Verdict } from './deployment-outcome.ts';
+import { undoFailure, undoFirstFailure } from './restore-stack.ts';
 import { findStackRevision } from './stack-revisions.ts';
 
 /** How long a new service that failed is kept, so that its tasks' logs can be read. */
@@ -79,7 +79,7 @@ const blamed = (
   failedRevision: revision,
 });
 
-/** Restores the last revision that was deployed successfully; without one everything new is removed. */
+/** Undoes the deployment. Without an earlier one that succeeded, the stack has failed afterwards. */
 export function rollBack(
   tx: WriteTransaction,
   stack: Stack,
@@ -90,6 +90,7 @@ export function rollBack(
   const status = { ...StackStatus.create(stack.status), ...blamed(stack, failure) };
   const keepsLogsUntilMs = nowMs + keepLogsMs;
   if (stack.lastGoodRevision === 0) {
+    undoFirstFailure(tx, stack, failure.service, surroundings);
     finish(
       tx,
       stack,
@@ -103,5 +104,5 @@ export function rollBack(
     deployment: StackDeployment.create({ keepsLogsUntilMs, isRollback: true }),
     ended: { ...status, state: StackState.ROLLED_BACK, finishedAtMs: nowMs },
   };
-  restoreRevision(tx, stack, stack.lastGoodRevision, next, surroundings, failure.service);
+  undoFailure(tx, stack, failure.service, next, surroundings);
 }

@@ -3,6 +3,7 @@ import { ClusterError } from '#lib';
 import { Service, StackRevision, StackServiceState, StackSpec, StackState } from '#proto';
 import type { ImageDigest, ServiceSpec, Stack, StackSecret } from '#proto';
 import type { FileKind } from '../control/refs.ts';
+import { revisionOf } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 
 /** Maximum earlier revisions per stack. */
@@ -83,6 +84,12 @@ function bareSpec(spec: StackSpec): StackSpec {
   return { ...spec, secrets: bare(spec.secrets), configs: bare(spec.configs) };
 }
 
+export function serviceStateOf(service: Service): StackServiceState {
+  const { id, specVersion, imageDigests } = service;
+  const revision = revisionOf(service).number;
+  return StackServiceState.create({ id, specVersion, imageDigests, revision });
+}
+
 /** The revision for a stack as it has just been written. */
 export function revisionNow(
   tx: ReadTransaction,
@@ -92,8 +99,6 @@ export function revisionNow(
 ): StackRevision {
   const idsOf = (kind: FileKind, files: readonly StackSecret[]): readonly string[] =>
     files.map((one) => tx.byName(kind, one.spec?.name ?? '')?.id ?? '');
-  const stateOf = ({ id, specVersion, imageDigests }: Service): StackServiceState =>
-    StackServiceState.create({ id, specVersion, imageDigests });
   return StackRevision.create({
     id: idOf(stackId, number),
     stackId,
@@ -102,7 +107,9 @@ export function revisionNow(
     secretIds: idsOf('secret', spec.secrets),
     configIds: idsOf('config', spec.configs),
     chart: spec.chart,
-    services: spec.services.map(({ name }) => stateOf(tx.serviceByName(name) ?? Service.create())),
+    services: spec.services.map(({ name }) =>
+      serviceStateOf(tx.serviceByName(name) ?? Service.create()),
+    ),
   });
 }
 

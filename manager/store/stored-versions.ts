@@ -47,6 +47,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'StoreAction.stack': 2,
   'StoreAction.stackRevision': 2,
   'ServiceSpec.dependsOn': 2,
+  'Service.isStopped': 3,
+  'DependencyStatus.wasStopped': 3,
   'ContainerSpec.postStart': 2,
   'ContainerSpec.preStop': 2,
   'VolumeBackupPolicy.secret': 2,
@@ -66,6 +68,9 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'Task.jobFailures': 1,
   'Task.volumes': 1,
   'Service.dependencyStatus': 2,
+  'Service.skippedVersion': 3,
+  'StackRevision.baseline': 3,
+  'StackRevision.undone': 3,
 };
 
 /** Written at any version: if older managers lose them, agents report them again, or it does no harm. */
@@ -85,6 +90,8 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'StackRevision.keepsLeft',
   'TaskStatus.localRestarts',
   'TaskStatus.imageVolumes',
+  'StackServiceState.revision',
+  'JobRun.isSkipped',
 ]);
 
 /** Not checked: copies of specs that were checked when the user set them. */

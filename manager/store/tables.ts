@@ -97,7 +97,15 @@ export const tables = {
   stackRevision: table(StackRevision, {
     indexes: {
       stack: ({ stackId }) => stackId,
-      file: ({ secretIds, configIds }) => [...secretIds, ...configIds],
+      file: ({ secretIds, configIds, baseline }) => [
+        ...new Set([
+          ...secretIds,
+          ...configIds,
+          ...(baseline?.objects ?? []).flatMap(({ type, id }) =>
+            (type === 'secret' || type === 'config') && id !== '' ? id : [],
+          ),
+        ]),
+      ],
     },
   }),
 } as const;

@@ -16,6 +16,10 @@ export const isJob = ({ spec }: Service): boolean => isJobSpec(spec);
 export const scheduleOf = (spec: ServiceSpec | undefined): JobSchedule | undefined =>
   spec?.job?.schedule;
 
+/** Whether it is a job that runs after each change instead of at set times. */
+export const isUnscheduledJob = (spec: ServiceSpec | undefined): boolean =>
+  isJobSpec(spec) && scheduleOf(spec) === undefined;
+
 /** Failed tasks that a run of `tasks` slots tolerates. */
 export function backoffLimitOf({ spec }: Service, tasks: number): number {
   return spec?.job?.backoffLimit ?? Math.max(backoffLimitDefault, tasks);

@@ -15574,6 +15574,8 @@ export interface Service {
   readonly revision?: RevisionInfo | undefined;
   readonly jobStatus?: JobStatus | undefined;
   readonly dependencyStatus?: DependencyStatus | undefined;
+  readonly skippedVersion: number;
+  readonly isStopped: boolean;
 }
 export const Service: MessageCodec<Service> = {
   typeName: 'tessera.v1.Service',
@@ -15591,9 +15593,11 @@ export const Service: MessageCodec<Service> = {
     { name: 'revision', number: 42, type: 'object', shape: 'one', message: (): MessageCodec<never> => RevisionInfo as MessageCodec<never> },
     { name: 'jobStatus', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => JobStatus as MessageCodec<never> },
     { name: 'dependencyStatus', number: 100, type: 'object', shape: 'one', message: (): MessageCodec<never> => DependencyStatus as MessageCodec<never> },
+    { name: 'skippedVersion', number: 101, type: 'uint64', shape: 'one' },
+    { name: 'isStopped', number: 102, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { id: '', specVersion: 0, isRemoving: false, imageDigests: [], previousImageDigests: [], ...init };
+    return { id: '', specVersion: 0, isRemoving: false, imageDigests: [], previousImageDigests: [], skippedVersion: 0, isStopped: false, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -15609,6 +15613,8 @@ export const Service: MessageCodec<Service> = {
     if (m.revision !== undefined) RevisionInfo.write(m.revision, w.uint32(338).fork()).ldelim();
     if (m.jobStatus !== undefined) JobStatus.write(m.jobStatus, w.uint32(402).fork()).ldelim();
     if (m.dependencyStatus !== undefined) DependencyStatus.write(m.dependencyStatus, w.uint32(802).fork()).ldelim();
+    if (m.skippedVersion !== 0) w.uint32(808).uint64(safe(m.skippedVersion, 'skippedVersion'));
+    if (m.isStopped !== false) w.uint32(816).bool(m.isStopped);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15660,6 +15666,12 @@ export const Service: MessageCodec<Service> = {
         case 100:
           m.dependencyStatus = DependencyStatus.read(r, r.uint32() + r.pos);
           break;
+        case 101:
+          m.skippedVersion = toSafe(r.uint64(), 'skippedVersion');
+          break;
+        case 102:
+          m.isStopped = r.bool();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -15675,19 +15687,22 @@ export const Service: MessageCodec<Service> = {
 export interface DependencyStatus {
   readonly waitingFor: readonly string[];
   readonly endedAtMs: number;
+  readonly wasStopped: boolean;
 }
 export const DependencyStatus: MessageCodec<DependencyStatus> = {
   typeName: 'tessera.v1.DependencyStatus',
   fields: [
     { name: 'waitingFor', number: 1, type: 'string', shape: 'list' },
     { name: 'endedAtMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'wasStopped', number: 3, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { waitingFor: [], endedAtMs: 0, ...init };
+    return { waitingFor: [], endedAtMs: 0, wasStopped: false, ...init };
   },
   write(m, w) {
     for (const v of m.waitingFor) w.uint32(10).string(v);
     if (m.endedAtMs !== 0) w.uint32(16).uint64(safe(m.endedAtMs, 'endedAtMs'));
+    if (m.wasStopped !== false) w.uint32(24).bool(m.wasStopped);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15705,6 +15720,9 @@ export const DependencyStatus: MessageCodec<DependencyStatus> = {
           break;
         case 2:
           m.endedAtMs = toSafe(r.uint64(), 'endedAtMs');
+          break;
+        case 3:
+          m.wasStopped = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -15796,6 +15814,7 @@ export interface JobRun {
   readonly finishedAtMs: number;
   readonly completed: number;
   readonly message: string;
+  readonly isSkipped: boolean;
 }
 export const JobRun: MessageCodec<JobRun> = {
   typeName: 'tessera.v1.JobRun',
@@ -15807,9 +15826,10 @@ export const JobRun: MessageCodec<JobRun> = {
     { name: 'finishedAtMs', number: 5, type: 'uint64', shape: 'one' },
     { name: 'completed', number: 6, type: 'uint32', shape: 'one' },
     { name: 'message', number: 7, type: 'string', shape: 'one' },
+    { name: 'isSkipped', number: 8, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { number: 0, state: 0, scheduledAtMs: 0, startedAtMs: 0, finishedAtMs: 0, completed: 0, message: '', ...init };
+    return { number: 0, state: 0, scheduledAtMs: 0, startedAtMs: 0, finishedAtMs: 0, completed: 0, message: '', isSkipped: false, ...init };
   },
   write(m, w) {
     if (m.number !== 0) w.uint32(8).uint32(m.number);
@@ -15819,6 +15839,7 @@ export const JobRun: MessageCodec<JobRun> = {
     if (m.finishedAtMs !== 0) w.uint32(40).uint64(safe(m.finishedAtMs, 'finishedAtMs'));
     if (m.completed !== 0) w.uint32(48).uint32(m.completed);
     if (m.message !== '') w.uint32(58).string(m.message);
+    if (m.isSkipped !== false) w.uint32(64).bool(m.isSkipped);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15851,6 +15872,9 @@ export const JobRun: MessageCodec<JobRun> = {
           break;
         case 7:
           m.message = r.string();
+          break;
+        case 8:
+          m.isSkipped = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -22712,6 +22736,8 @@ export interface StackRevision {
   readonly restoredRevision: number;
   readonly services: readonly StackServiceState[];
   readonly keepsLeft: boolean;
+  readonly baseline?: StackBaseline | undefined;
+  readonly undone?: StackAdditions | undefined;
 }
 export const StackRevision: MessageCodec<StackRevision> = {
   typeName: 'tessera.v1.StackRevision',
@@ -22728,6 +22754,8 @@ export const StackRevision: MessageCodec<StackRevision> = {
     { name: 'restoredRevision', number: 10, type: 'uint32', shape: 'one' },
     { name: 'services', number: 11, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackServiceState as MessageCodec<never> },
     { name: 'keepsLeft', number: 12, type: 'bool', shape: 'one' },
+    { name: 'baseline', number: 13, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackBaseline as MessageCodec<never> },
+    { name: 'undone', number: 14, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackAdditions as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', stackId: '', number: 0, spec: empty, secretIds: [], configIds: [], restoredRevision: 0, services: [], keepsLeft: false, ...init };
@@ -22745,6 +22773,8 @@ export const StackRevision: MessageCodec<StackRevision> = {
     if (m.restoredRevision !== 0) w.uint32(80).uint32(m.restoredRevision);
     for (const v of m.services) StackServiceState.write(v, w.uint32(90).fork()).ldelim();
     if (m.keepsLeft !== false) w.uint32(96).bool(m.keepsLeft);
+    if (m.baseline !== undefined) StackBaseline.write(m.baseline, w.uint32(106).fork()).ldelim();
+    if (m.undone !== undefined) StackAdditions.write(m.undone, w.uint32(114).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22793,6 +22823,12 @@ export const StackRevision: MessageCodec<StackRevision> = {
         case 12:
           m.keepsLeft = r.bool();
           break;
+        case 13:
+          m.baseline = StackBaseline.read(r, r.uint32() + r.pos);
+          break;
+        case 14:
+          m.undone = StackAdditions.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -22805,10 +22841,261 @@ export const StackRevision: MessageCodec<StackRevision> = {
   },
 };
 
+export interface StackBaseline {
+  readonly revision: number;
+  readonly services: readonly ServiceBaseline[];
+  readonly objects: readonly ObjectBaseline[];
+  readonly wasStopped: boolean;
+}
+export const StackBaseline: MessageCodec<StackBaseline> = {
+  typeName: 'tessera.v1.StackBaseline',
+  fields: [
+    { name: 'revision', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'services', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceBaseline as MessageCodec<never> },
+    { name: 'objects', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => ObjectBaseline as MessageCodec<never> },
+    { name: 'wasStopped', number: 4, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { revision: 0, services: [], objects: [], wasStopped: false, ...init };
+  },
+  write(m, w) {
+    if (m.revision !== 0) w.uint32(8).uint32(m.revision);
+    for (const v of m.services) ServiceBaseline.write(v, w.uint32(18).fork()).ldelim();
+    for (const v of m.objects) ObjectBaseline.write(v, w.uint32(26).fork()).ldelim();
+    if (m.wasStopped !== false) w.uint32(32).bool(m.wasStopped);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StackBaseline.write, m);
+  },
+  read(r, end) {
+    const m = StackBaseline.create() as Mutable<StackBaseline>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.revision = r.uint32();
+          break;
+        case 2:
+          m.services.push(ServiceBaseline.read(r, r.uint32() + r.pos));
+          break;
+        case 3:
+          m.objects.push(ObjectBaseline.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.wasStopped = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StackBaseline;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StackBaseline.read(r, r.len);
+  },
+};
+
+export interface ServiceBaseline {
+  readonly name: string;
+  readonly spec: Uint8Array;
+  readonly imageDigests: readonly ImageDigest[];
+  readonly wasFinished: boolean;
+  readonly deployed?: StackServiceState | undefined;
+}
+export const ServiceBaseline: MessageCodec<ServiceBaseline> = {
+  typeName: 'tessera.v1.ServiceBaseline',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'spec', number: 2, type: 'bytes', shape: 'one' },
+    { name: 'imageDigests', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => ImageDigest as MessageCodec<never> },
+    { name: 'wasFinished', number: 4, type: 'bool', shape: 'one' },
+    { name: 'deployed', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackServiceState as MessageCodec<never> },
+  ],
+  create(init) {
+    return { name: '', spec: empty, imageDigests: [], wasFinished: false, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.spec.length > 0) w.uint32(18).bytes(m.spec);
+    for (const v of m.imageDigests) ImageDigest.write(v, w.uint32(26).fork()).ldelim();
+    if (m.wasFinished !== false) w.uint32(32).bool(m.wasFinished);
+    if (m.deployed !== undefined) StackServiceState.write(m.deployed, w.uint32(42).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ServiceBaseline.write, m);
+  },
+  read(r, end) {
+    const m = ServiceBaseline.create() as Mutable<ServiceBaseline>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.spec = r.bytes();
+          break;
+        case 3:
+          m.imageDigests.push(ImageDigest.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.wasFinished = r.bool();
+          break;
+        case 5:
+          m.deployed = StackServiceState.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ServiceBaseline;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ServiceBaseline.read(r, r.len);
+  },
+};
+
+export interface ObjectBaseline {
+  readonly type: string;
+  readonly name: string;
+  readonly id: string;
+  readonly spec: Uint8Array;
+  readonly deployedId: string;
+  readonly deployedSpec: Uint8Array;
+}
+export const ObjectBaseline: MessageCodec<ObjectBaseline> = {
+  typeName: 'tessera.v1.ObjectBaseline',
+  fields: [
+    { name: 'type', number: 1, type: 'string', shape: 'one' },
+    { name: 'name', number: 2, type: 'string', shape: 'one' },
+    { name: 'id', number: 3, type: 'string', shape: 'one' },
+    { name: 'spec', number: 4, type: 'bytes', shape: 'one' },
+    { name: 'deployedId', number: 5, type: 'string', shape: 'one' },
+    { name: 'deployedSpec', number: 6, type: 'bytes', shape: 'one' },
+  ],
+  create(init) {
+    return { type: '', name: '', id: '', spec: empty, deployedId: '', deployedSpec: empty, ...init };
+  },
+  write(m, w) {
+    if (m.type !== '') w.uint32(10).string(m.type);
+    if (m.name !== '') w.uint32(18).string(m.name);
+    if (m.id !== '') w.uint32(26).string(m.id);
+    if (m.spec.length > 0) w.uint32(34).bytes(m.spec);
+    if (m.deployedId !== '') w.uint32(42).string(m.deployedId);
+    if (m.deployedSpec.length > 0) w.uint32(50).bytes(m.deployedSpec);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ObjectBaseline.write, m);
+  },
+  read(r, end) {
+    const m = ObjectBaseline.create() as Mutable<ObjectBaseline>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.type = r.string();
+          break;
+        case 2:
+          m.name = r.string();
+          break;
+        case 3:
+          m.id = r.string();
+          break;
+        case 4:
+          m.spec = r.bytes();
+          break;
+        case 5:
+          m.deployedId = r.string();
+          break;
+        case 6:
+          m.deployedSpec = r.bytes();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ObjectBaseline;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ObjectBaseline.read(r, r.len);
+  },
+};
+
+export interface StackAdditions {
+  readonly services: readonly string[];
+  readonly networks: readonly string[];
+  readonly secrets: readonly string[];
+  readonly configs: readonly string[];
+}
+export const StackAdditions: MessageCodec<StackAdditions> = {
+  typeName: 'tessera.v1.StackAdditions',
+  fields: [
+    { name: 'services', number: 1, type: 'string', shape: 'list' },
+    { name: 'networks', number: 2, type: 'string', shape: 'list' },
+    { name: 'secrets', number: 3, type: 'string', shape: 'list' },
+    { name: 'configs', number: 4, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { services: [], networks: [], secrets: [], configs: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.services) w.uint32(10).string(v);
+    for (const v of m.networks) w.uint32(18).string(v);
+    for (const v of m.secrets) w.uint32(26).string(v);
+    for (const v of m.configs) w.uint32(34).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StackAdditions.write, m);
+  },
+  read(r, end) {
+    const m = StackAdditions.create() as Mutable<StackAdditions>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.services.push(r.string());
+          break;
+        case 2:
+          m.networks.push(r.string());
+          break;
+        case 3:
+          m.secrets.push(r.string());
+          break;
+        case 4:
+          m.configs.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StackAdditions;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StackAdditions.read(r, r.len);
+  },
+};
+
 export interface StackServiceState {
   readonly id: string;
   readonly specVersion: number;
   readonly imageDigests: readonly ImageDigest[];
+  readonly revision: number;
 }
 export const StackServiceState: MessageCodec<StackServiceState> = {
   typeName: 'tessera.v1.StackServiceState',
@@ -22816,14 +23103,16 @@ export const StackServiceState: MessageCodec<StackServiceState> = {
     { name: 'id', number: 1, type: 'string', shape: 'one' },
     { name: 'specVersion', number: 2, type: 'uint64', shape: 'one' },
     { name: 'imageDigests', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => ImageDigest as MessageCodec<never> },
+    { name: 'revision', number: 4, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { id: '', specVersion: 0, imageDigests: [], ...init };
+    return { id: '', specVersion: 0, imageDigests: [], revision: 0, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
     if (m.specVersion !== 0) w.uint32(16).uint64(safe(m.specVersion, 'specVersion'));
     for (const v of m.imageDigests) ImageDigest.write(v, w.uint32(26).fork()).ldelim();
+    if (m.revision !== 0) w.uint32(32).uint32(m.revision);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22844,6 +23133,9 @@ export const StackServiceState: MessageCodec<StackServiceState> = {
           break;
         case 3:
           m.imageDigests.push(ImageDigest.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.revision = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -21,7 +21,7 @@ import {
   TaskSpec,
   TaskState,
 } from '#proto';
-import type { DeployStackResponse, Stack, StackRevisionInfo, Task } from '#proto';
+import type { DeployStackResponse, Service, Stack, StackRevisionInfo, Task } from '#proto';
 import type { ControlHandlers } from '#manager/control/options';
 import { storeVersion } from '#manager/store/stored-versions';
 import { aCall, makeTestControl } from './control.ts';
@@ -83,6 +83,28 @@ export class StackWorld extends OrchestrationWorld {
 
   call<T>(answer: Promise<unknown>): Promise<T> {
     return this.clock.resolve(answer, 60_000) as Promise<T>;
+  }
+
+  ask<M extends keyof ControlHandlers>(
+    method: M,
+    request: Parameters<ControlHandlers[M]>[0],
+  ): Promise<unknown> {
+    return this.call(this.control[method](request as never, aCall()) as Promise<unknown>);
+  }
+
+  named(name: string): Service | undefined {
+    return this.store.view((tx) => tx.serviceByName(name));
+  }
+
+  /** A list that gets "SERVICE IMAGE" for each task that is created from now on. */
+  createdTasks(): readonly string[] {
+    const seen: string[] = [];
+    this.store.watch(({ events }) => {
+      for (const { table, kind, object } of events)
+        if (table === 'task' && kind === 'create')
+          seen.push(`${object.serviceName} ${imageOf(object)}`);
+    });
+    return seen;
   }
 
   deploy(

@@ -88,6 +88,9 @@ export class Convergence {
   }
 
   #viewOf(service: Service): ConvergenceView {
+    if (service.isStopped) return withoutTasks('stopped with its stack');
+    if (service.skippedVersion > 0 && service.skippedVersion === service.specVersion)
+      return withoutTasks('has already run');
     if (service.jobStatus !== undefined) {
       const isAwaited = this.#isTriggered || service.spec?.job?.schedule === undefined;
       const nodeName = (id: string): string => this.#nodeName(id);
@@ -200,6 +203,13 @@ const nothing: ConvergenceView = {
   failure: undefined,
   updateMessage: '',
 };
+
+const withoutTasks = (endText: string): ConvergenceView => ({
+  ...nothing,
+  exists: true,
+  isSettled: true,
+  endText,
+});
 
 function replicasOf(service: Service): number | undefined {
   const mode = service.spec?.mode;

@@ -22,6 +22,8 @@ export function jobView({ service, tasks, nodeName, run }: JobViewInput): Conver
       nextMs === 0 ? 'no run is scheduled' : `next run: ${new Date(nextMs).toISOString()}`;
     return { ...base, done: 0, desired: 0, places: [], isSettled: true, endText };
   }
+  if (found?.isSkipped === true)
+    return { ...base, done: 0, desired: 0, places: [], isSettled: true, endText: 'job not run' };
   const places = placesOf(
     service,
     [...tasks].filter((task) => task.jobRun === run),

@@ -29,7 +29,7 @@ export interface ConvergenceView {
   readonly isWaiting?: boolean;
   /** Names of the dependencies that the service is waiting for. */
   readonly waitingFor?: readonly string[];
-  /** Only for jobs: what to print when it is settled, which is final. */
+  /** For jobs and services without tasks: what to print when it is settled, which is final. */
   readonly endText?: string;
 }
 

@@ -22,7 +22,8 @@ export function jobNotes({ spec, jobStatus }: Service, nowMs: Ms): readonly stri
   return notes;
 }
 
-function runNote({ number, state, completed, message }: JobRun): string {
+function runNote({ number, state, completed, message, isSkipped }: JobRun): string {
+  if (isSkipped) return 'a rollback restored the job without running it';
   if (state === JobRunState.RUNNING) return `run ${number} is in progress`;
   return state === JobRunState.COMPLETE
     ? `run ${number} is complete: ${completed} tasks completed`
