@@ -2,6 +2,7 @@
  * gRPC clients based on grpc-js. Errors are sent as a status, with the stable code in the metadata `tessera-error-code` and the details
  * in `tessera-error-details-bin`.
  */
+import type { EventEmitter } from 'node:events';
 import grpc from '@grpc/grpc-js';
 import { ClusterError, GrpcStatus, isErrorCode } from '#lib';
 import type { ErrorCode, Logger, Random } from '#lib';
@@ -235,7 +236,7 @@ const ends = new WeakMap<object, grpc.StatusObject>();
  * Call this for a client's call before `writeTo` is used on it. Once the server has ended a call, grpc-js buffers further
  * writes for ever, and emits neither 'drain' nor 'close'.
  */
-export function noteEnd(call: Pick<grpc.ClientWritableStream<unknown>, 'once'>): void {
+export function noteEnd(call: EventEmitter): void {
   call.once('status', (status: grpc.StatusObject) => ends.set(call, status));
 }
 

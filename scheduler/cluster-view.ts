@@ -151,7 +151,8 @@ export class ClusterView {
       return;
     }
     const existing = this.#reservations.get(task.id);
-    const isWanted = task.desiredState <= TaskState.COMPLETE;
+    // In a topology spread, a lost task must not keep its replacement out of its zone.
+    const isWanted = task.desiredState <= TaskState.COMPLETE && !task.isLost;
     const ports = heldHostPorts(task);
     if (
       existing !== undefined &&

@@ -1,7 +1,7 @@
 import { ClusterError, hasCode, messageOf, sleep } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';
-import { HealthFailure, HealthState } from '#proto';
-import type { HealthStatus } from '#proto';
+import { HealthFailure, HealthState, writtenMountsOf } from '#proto';
+import type { HealthStatus, Task } from '#proto';
 import type { ConcurrencyLimiter } from '../concurrency-limiter.ts';
 import type { ContainerState, Runtime } from '../runtime/port.ts';
 import type { NetworkAttachment } from '../runtime/network-port.ts';
@@ -26,6 +26,7 @@ const portDefault = 80;
 
 /** What the monitor needs to know about a task. */
 export interface CheckedTask {
+  readonly task: Pick<Task, 'spec'>;
   readonly network: NetworkAttachment | undefined;
   /** By container name; containers that have just started have no entry. */
   readonly health: ReadonlyMap<string, HealthStatus>;
@@ -51,6 +52,8 @@ interface Check {
   readonly network: NetworkAttachment | undefined;
   /** For checks that specify no port. */
   readonly port: number;
+  /** The container may be recovering its data, which a stop would only start over: it is not unhealthy before a check has passed. */
+  readonly mayRecover: boolean;
 }
 
 /** A check's result; `unknown` if the host could not run it. */
@@ -91,7 +94,8 @@ export class HealthMonitor {
       this.#watched.set(name, controller);
       const status = task[this.#kind].get(name) ?? startingHealth(this.#host.clock.now());
       const port = Number.parseInt(task.targets[0] ?? '') || portDefault;
-      const check = { container, plan, network: task.network, port };
+      const mayRecover = this.#kind === 'health' && writtenMountsOf(task.task.spec).length > 0;
+      const check = { container, plan, network: task.network, port, mayRecover };
       this.#repeat(check, status, controller.signal).catch((error: unknown) => {
         if (!controller.signal.aborted)
           this.#host.log.error('health checks stopped unexpectedly', {
@@ -130,9 +134,12 @@ export class HealthMonitor {
         signal.throwIfAborted();
         if (outcome === 'unknown' || (outcome !== 'passed' && (wasPaused || isPaused()))) continue;
         const failure = outcome === 'passed' ? undefined : outcome;
-        status = afterCheck(plan, status, beganMs - startedMs, failure);
+        const isSpared = check.mayRecover && status.state === HealthState.STARTING;
+        const times = isSpared ? { ...plan, retries: Infinity } : plan;
+        status = afterCheck(times, status, beganMs - startedMs, failure);
         const isQuiet = status.failures.length + reported.failures.length === 0;
-        const isLasting = status.state === HealthState.UNHEALTHY;
+        const isLasting =
+          status.state === HealthState.UNHEALTHY || reported.failingStreak >= plan.retries;
         const reportAgainMs = reportedMs + (isLasting ? notReadyReportPauseMs : reportPauseMs);
         const isSoon = clock.monotonic() < reportAgainMs;
         if (status.state === reported.state && (isQuiet || isSoon)) continue;

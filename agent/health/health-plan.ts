@@ -12,7 +12,7 @@ export type HealthTest =
   /** `service`: empty = the server as a whole. */
   | { readonly kind: 'grpc'; readonly port: number; readonly service: string };
 
-/** A container that fails its health check is stopped; one that fails its readiness check gets no connections. */
+/** A container that fails its health check is stopped, unless it has data and never passed it; one that fails its readiness check gets no connections. */
 export type CheckKind = 'health' | 'readiness';
 
 export interface HealthTimes {

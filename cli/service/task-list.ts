@@ -79,11 +79,13 @@ export function taskRow(task: Task, below: boolean, context: RowContext): readon
   const { status } = task;
   const state = status?.state ?? TaskState.NEW;
   const image = mainContainer(task.serviceName, task.spec)?.image ?? '';
-  const why = status?.error || (task.preemptedBy && `preempted by ${task.preemptedBy.taskName}`);
+  const preempted = task.preemptedBy && `preempted by ${task.preemptedBy.taskName}`;
+  const why = status?.error || task.stopReason || preempted || (task.isLost && 'node is down');
   const text = [why, localRestartsText(status)].filter(Boolean).join('; ');
   const problem = text === '' ? '' : `"${text}"`;
   const isRestarting = status?.localRestarts?.isStarting === true;
   const current = isRestarting ? 'Restarting' : titleCase(TaskStateNames[state] ?? '');
+  const restarts = task.restartCount === 0 ? '' : ` (restart ${task.restartCount})`;
   return [
     context.isTruncated ? shortId(task.id) : task.id,
     `${below ? ' \\_ ' : ''}${taskName(task)}`,
@@ -92,7 +94,7 @@ export function taskRow(task: Task, below: boolean, context: RowContext): readon
       : imageWithDigest(image, task.imageDigests),
     task.nodeId === '' ? '' : context.nodeName(task.nodeId),
     titleCase(TaskStateNames[task.desiredState] ?? ''),
-    `${current} ${lowerFirst(ago(context.nowMs, status?.changedAtMs ?? 0))}`,
+    `${current} ${lowerFirst(ago(context.nowMs, status?.changedAtMs ?? 0))}${restarts}`,
     context.isTruncated ? truncated(problem, errorWidth) : problem,
     portsOf(task),
   ];

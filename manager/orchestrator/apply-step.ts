@@ -7,7 +7,7 @@ import { isActive } from './job-runs.ts';
 import type { Change, Step } from './plan.ts';
 import { isHalted } from '../tasks/halted.ts';
 import { isSame } from '../tasks/task-comparer.ts';
-import { statusWith } from '../tasks/task-state.ts';
+import { isStopped, isWanted, statusWith } from '../tasks/task-state.ts';
 
 function isStillValid(tx: ReadTransaction, step: Step): boolean {
   if (step.specVersion === undefined) return true;
@@ -63,8 +63,15 @@ function applyChange(tx: WriteTransaction, serviceId: string, change: Change): v
     return;
   }
   const task = tx.get('task', change.taskId);
-  if (task === undefined || task.desiredState >= change.state) return;
-  const status =
-    change.message === '' ? task.status : statusWith(task, { message: change.message });
-  tx.update('task', { ...task, desiredState: change.state, status });
+  if (task === undefined) return;
+  if (change.kind === 'lost') {
+    tx.update('task', { ...task, isLost: change.isLost });
+    return;
+  }
+  if (task.desiredState >= change.state) return;
+  const { message } = change;
+  // The first reason stays, and a task that has ended has its own.
+  const isExplained = message !== '' && isWanted(task) && !isStopped(task);
+  const reason = isExplained ? { status: statusWith(task, { message }), stopReason: message } : {};
+  tx.update('task', { ...task, desiredState: change.state, ...reason });
 }

@@ -3,6 +3,7 @@ import type { Ms } from '#lib';
 import { NodeState, TaskState } from '#proto';
 import type { Node, Service, Task } from '#proto';
 import { unreachableDeadlineMs } from '#scheduler';
+import { firstFailureOf } from './restart.ts';
 import { tolerationsOf } from '../tasks/service-config.ts';
 import { bySuccession, isLaterHolder } from '../tasks/slot.ts';
 import { isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
@@ -96,5 +97,8 @@ function planHistory(input: SlotReaping): readonly Task[] {
     .filter((task) => isStopped(task) && !isWanted(task) && !isCompletion(task));
   // As in Swarm, the newest task counts, running or not.
   const keep = Math.max(0, historyLimit - 1);
-  return [...removable, ...past.slice(0, Math.max(0, past.length - keep))];
+  if (past.length <= keep) return removable;
+  // Its output usually has the cause of the later failures. It never takes the place of the latest one.
+  const first = keep > 1 ? firstFailureOf(sorted) : undefined;
+  return [...removable, ...past.filter((task) => task !== first).slice(0, past.length - keep)];
 }

@@ -72,7 +72,7 @@ function planReplicated(
   const steps = excess.map((slot) =>
     stepOf(
       service,
-      membersOf(slot).map((task) => desire(task, TaskState.REMOVE)),
+      membersOf(slot).map((task) => desire(task, TaskState.REMOVE, 'service was scaled down')),
     ),
   );
   const comparer = new TaskComparer(service, (id) => context.node(id));

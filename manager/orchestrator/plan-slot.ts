@@ -4,6 +4,8 @@ import { Availability, NodeState, TaskState } from '#proto';
 import { replaceAfterMs } from '#proto';
 import type { Node, Service, Task, TaskSpec } from '#proto';
 import { unreachableDeadlineMs } from '#scheduler';
+import { isBoundToNode, isPreparationOver, keptUntilMs } from './lost-tasks.ts';
+import { passesAddresses, replacementsOf } from './lost-tasks.ts';
 import { newTask, runNow } from './new-task.ts';
 import { never } from './plan.ts';
 import type { Change, PlanContext } from './plan.ts';
@@ -24,7 +26,7 @@ import { unsharedMountsOf } from '../volumes/sole-writer.ts';
 
 /** Maximum time a new task waits for the previous one to stop. */
 const stopWaitMaxMs: Ms = 60_000;
-/** Interval between checks of a drained task that is blocked by its disruption budget. */
+/** Interval between checks of a task that should leave its node, but is held by its budget, its data or its placement. */
 const budgetRetryMs: Ms = 5_000;
 
 export interface SlotPlan {
@@ -38,7 +40,17 @@ export interface SlotPlan {
 type NodeVerdict =
   | { readonly kind: 'stay' }
   | { readonly kind: 'later'; readonly recheckAtMs: Ms; readonly isForBudget: boolean }
-  | { readonly kind: 'leave'; readonly message: string; readonly isForBudget: boolean };
+  | { readonly kind: 'leave'; readonly message: string; readonly isForBudget: boolean }
+  | LostVerdict;
+
+/** It leaves when its replacement is prepared, or at `recheckAtMs`. */
+interface LostVerdict {
+  readonly kind: 'lost';
+  readonly message: string;
+  readonly recheckAtMs: Ms;
+}
+
+type LostTask = LostVerdict & { readonly task: Task };
 
 const stay: NodeVerdict = { kind: 'stay' };
 const leave = (message: string, isForBudget = false): NodeVerdict => ({
@@ -67,7 +79,12 @@ function judgeDownNode(
   const atMs = Math.max(context.replaceAtMs(node), staysUntilMs, isOverAtMs);
   if (atMs > context.nowMs) return { kind: 'later', recheckAtMs: atMs, isForBudget: false };
   const isLate = staysUntilMs > -Infinity;
-  return leave(isLate ? 'toleration of the unreachable node expired' : 'node is down');
+  const message = isLate ? 'toleration of the unreachable node expired' : 'node is down';
+  const untilMs = keptUntilMs(context, service, task, node);
+  if (untilMs <= context.nowMs) return leave(message);
+  if (!passesAddresses(service, task)) return { kind: 'lost', message, recheckAtMs: untilMs };
+  if (!isBoundToNode(context, task)) return leave(message);
+  return { kind: 'later', recheckAtMs: context.nowMs + budgetRetryMs, isForBudget: false };
 }
 
 /** The DOWN node; if its stored timestamp is in the future, uses the time this manager first saw it DOWN. */
@@ -84,8 +101,9 @@ function judgeNode(context: PlanContext, service: Service, task: Task): NodeVerd
   const node = context.node(task.nodeId);
   if (node === undefined) return leave('node was removed');
   if (node.status?.state === NodeState.DOWN) return judgeDownNode(context, service, task, node);
-  const isDrained = node.spec?.availability === Availability.DRAIN;
   const volumes = task.volumes.length === 0 ? undefined : context.volumeVerdict?.(task);
+  if (volumes === 'gone') return leave('its volume was replaced by one on another node');
+  const isDrained = node.spec?.availability === Availability.DRAIN;
   if (!isDrained && volumes !== 'leave') return stay;
   // Its data is copied first, while it runs.
   if (volumes === 'hold')
@@ -107,6 +125,7 @@ export function isSettled(context: PlanContext, service: Service, slot: Slot): b
   return (
     (task.desiredState === TaskState.RUNNING || task.desiredState === TaskState.COMPLETE) &&
     !isStopped(task) &&
+    !task.isLost &&
     judgeNode(context, service, task) === stay
   );
 }
@@ -141,7 +160,8 @@ export function desire(task: Task, state: TaskState, message = ''): Change {
 }
 
 /**
- * Brings the slot to exactly one desired task, or two during a start-first update. With `mayCreate`
+ * Brings the slot to exactly one desired task, or two during a start-first update or while a lost task is being
+ * replaced. With `mayCreate`
  * false (a paused node) no task is created. Idempotent: planning again after applying the changes
  * yields none.
  */
@@ -153,7 +173,8 @@ export function planSlot(
 ): SlotPlan {
   const members = membersOf(slot);
   const changes: Change[] = [];
-  const staying: Task[] = [];
+  const present: Task[] = [];
+  const lost: LostTask[] = [];
   let recheckAtMs = never;
   let isForBudget = false;
   for (const task of members) {
@@ -168,17 +189,19 @@ export function planSlot(
       changes.push(desire(task, TaskState.SHUTDOWN, verdict.message));
       continue;
     }
-    staying.push(task);
+    if (verdict.kind === 'lost') lost.push({ ...verdict, task });
+    else present.push(task);
     if (verdict.kind === 'stay') continue;
     recheckAtMs = Math.min(recheckAtMs, verdict.recheckAtMs);
-    isForBudget ||= verdict.isForBudget;
+    isForBudget ||= verdict.kind === 'later' && verdict.isForBudget;
   }
-  const kept = handOver(staying, changes);
+  const kept = handOver(cancelReplacements(present, members, changes), changes);
+  const isStandingBy = keepLost(context, lost, kept, changes);
   const heldUntilMs = heldUntil(service, members, context.nowMs);
   if (kept.length === 0 && mayCreate && heldUntilMs > context.nowMs) {
     recheckAtMs = Math.min(recheckAtMs, heldUntilMs);
   } else if (kept.length === 0 && mayCreate) {
-    const replacement = replace(context, service, slot, members);
+    const replacement = replace(context, service, slot, members, isStandingBy);
     if (replacement !== undefined) changes.push({ kind: 'create', task: replacement });
   }
   // Includes tasks marked for removal, in case the slot was removed and is now needed again.
@@ -186,10 +209,42 @@ export function planSlot(
   for (const task of kept) {
     if (task.desiredState !== TaskState.READY) continue;
     const runAtMs = runsAtMs(context, task, stopping);
-    if (runAtMs <= context.nowMs) changes.push(desire(task, TaskState.RUNNING));
-    else recheckAtMs = Math.min(recheckAtMs, runAtMs);
+    if (runAtMs > context.nowMs) recheckAtMs = Math.min(recheckAtMs, runAtMs);
+    else if (!isStandingBy) changes.push(desire(task, TaskState.RUNNING));
   }
   return { changes, recheckAtMs, isForBudget };
+}
+
+/** If a lost task stays after all, removes its replacements. Returns the other tasks of `present`. */
+function cancelReplacements(
+  present: readonly Task[],
+  members: readonly Task[],
+  changes: Change[],
+): readonly Task[] {
+  const back = present.find(({ isLost }) => isLost);
+  if (back === undefined) return present;
+  const needless = replacementsOf(back, members);
+  changes.push({ kind: 'lost', taskId: back.id, isLost: false });
+  for (const task of needless)
+    changes.push(desire(task, TaskState.REMOVE, 'the previous task keeps running'));
+  return present.filter((task) => !needless.includes(task));
+}
+
+/** Keeps the newest lost task until one of `kept` can take over, and stops the others. Returns whether one is kept. */
+function keepLost(
+  { nowMs }: PlanContext,
+  lost: readonly LostTask[],
+  kept: readonly Task[],
+  changes: Change[],
+): boolean {
+  const takesOver = (task: Task): boolean =>
+    task.desiredState !== TaskState.READY ||
+    (isPreparationOver(task) && delayedUntilMs(task, nowMs) <= nowMs);
+  const held = kept.some(takesOver) ? undefined : lost.at(-1)?.task;
+  for (const { task, message } of lost)
+    if (task !== held) changes.push(desire(task, TaskState.SHUTDOWN, message));
+  if (held?.isLost === false) changes.push({ kind: 'lost', taskId: held.id, isLost: true });
+  return held !== undefined;
 }
 
 /**
@@ -200,9 +255,9 @@ function handOver(staying: readonly Task[], changes: Change[]): readonly Task[] 
   const newest = staying[staying.length - 1];
   if (newest === undefined || staying.length === 1) return staying;
   const serving = isRunning(newest) ? newest : staying.findLast(isRunning);
+  const reason = newest.movedFromNodeId === '' ? 'replaced by an update' : 'moved by rebalancing';
   for (const task of staying)
-    if (task !== newest && task !== serving)
-      changes.push(desire(task, TaskState.SHUTDOWN, 'replaced'));
+    if (task !== newest && task !== serving) changes.push(desire(task, TaskState.SHUTDOWN, reason));
   return serving === undefined || serving === newest ? [newest] : [serving, newest];
 }
 
@@ -221,6 +276,7 @@ function replace(
   service: Service,
   slot: Slot,
   members: readonly Task[],
+  isStandingBy: boolean,
 ): Task | undefined {
   const last = members[members.length - 1];
   if (last === undefined) return newTask(context, service, slot, runNow);
@@ -233,7 +289,7 @@ function replace(
   const isAtMostOne = service.spec?.task?.isAtMostOne === true;
   const mustWait = delayMs > 0 || isAtMostOne || members.some((task) => mayStillRun(context, task));
   return newTask(context, service, slot, {
-    desiredState: mustWait ? TaskState.READY : TaskState.RUNNING,
+    desiredState: mustWait || isStandingBy ? TaskState.READY : TaskState.RUNNING,
     runNotBeforeMs: delayMs > 0 ? context.nowMs + delayMs : 0,
     restartCount,
   });

@@ -17,6 +17,8 @@ export interface PlanContext {
   readonly volumeVerdict?: (task: Task) => VolumeVerdict;
   /** Omitted: no volume is shared. */
   readonly isSharedVolume?: IsSharedVolume;
+  /** Whether all managers understand `Task.isLost`; otherwise a task on a DOWN node is stopped when it is replaced. */
+  readonly keepsLostTasks?: boolean;
   /** How long this leader has seen the node as DOWN; default: long enough. */
   downForMs?(node: Node): Ms;
   /** Limits how many tasks leave drained nodes; planned stops are deducted. */
@@ -35,9 +37,11 @@ export type Change =
       readonly kind: 'desire';
       readonly taskId: string;
       readonly state: TaskState;
-      /** Reason, written to the task status if not empty. */
+      /** Reason, written to the task status and as its stop reason if not empty. */
       readonly message: string;
     }
+  /** Sets `Task.isLost`. */
+  | { readonly kind: 'lost'; readonly taskId: string; readonly isLost: boolean }
   /** Changes service fields owned by the orchestrator, or all of them for a rollback. */
   | {
       readonly kind: 'service';

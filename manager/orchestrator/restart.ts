@@ -45,6 +45,15 @@ function nextRestartCount(last: Task, config: RestartConfig): number {
   return wasStable(last, config) ? 1 : last.restartCount + 1;
 }
 
+/** The failure with which the slot's current run of failures began, if it has one. `members`: oldest first. */
+export function firstFailureOf(members: readonly Task[]): Task | undefined {
+  const last = members.at(-1);
+  if (last === undefined || (last.restartCount === 0 && !isEndedByItself(last))) return undefined;
+  return members.findLast(
+    (task) => isEndedByItself(task) && nextRestartCount(task, restartConfigOf(task.spec)) === 1,
+  );
+}
+
 export function restartDelayOf(config: RestartConfig, restartCount: number, random: Random): Ms {
   const options = { baseMs: config.delayMs, maxMs: config.delayMaxMs, jitter };
   return Math.round(backoffMs(options, Math.max(0, restartCount - 1), random));

@@ -14,6 +14,8 @@ import { applyStep } from './apply-step.ts';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { InitialSync } from '../loops/initial-sync.ts';
 import { JobMetrics } from './job-metrics.ts';
+import { isPreparationOver } from './lost-tasks.ts';
+import { isKnownToAll } from '../store/version-gate.ts';
 import { isRelevantNodeChange, NodeTable } from './node-table.ts';
 import type { Plan, Step, PlanContext } from './plan.ts';
 import { planOneNode, planOneSlot, planRemoval, planService } from './plan-service.ts';
@@ -173,6 +175,8 @@ export class ServiceOrchestrator implements LeaderLoop {
       case 'volume':
         if (event.kind === 'update' && isLeaving(event.object))
           this.#dirtyNodes.add(event.object.nodeId);
+        if (event.kind === 'update' && ![event.object.nodeId, ''].includes(event.old.nodeId))
+          this.#dirtyNodes.add(event.old.nodeId);
         break;
       case 'cluster':
         break;
@@ -190,6 +194,7 @@ export class ServiceOrchestrator implements LeaderLoop {
         ? task.desiredState === TaskState.READY
         : task.desiredState !== old?.desiredState ||
           (stateOf(task) !== old?.status?.state && stateOf(task) >= TaskState.RUNNING) ||
+          (task.desiredState === TaskState.READY && isPreparationOver(task)) ||
           isRunning(task) !== (old !== undefined && isRunning(old));
     if (!isOfInterest) return;
     this.#markSlot(task.serviceId, slotKeyOf(task));
@@ -325,6 +330,7 @@ export class ServiceOrchestrator implements LeaderLoop {
       nodes: () => this.#nodes.all(),
       replaceAtMs: (node) => this.#nodes.replaceAtMs(node),
       downForMs: (node) => this.#nodes.downForMs(node),
+      keepsLostTasks: tx.count('cluster') === 0 || isKnownToAll(tx, 'Task.isLost'),
       budgets: DisruptionBudgets.of(tx),
       isSharedVolume: sharedVolumesIn(tx),
       volumeVerdict: (task) => volumeVerdict(tx, task),

@@ -293,6 +293,7 @@ function historyLimitOf(tx: ReadTransaction, service: Service | undefined): numb
   let limit = historyLimitDefault;
   for (const cluster of tx.list('cluster')) limit = cluster.spec?.taskHistoryLimit ?? limit;
   if (limit < 0) return limit;
-  const { attemptsMax } = restartConfigOf(service?.spec?.task);
-  return attemptsMax > 0 ? Math.max(limit, attemptsMax + 1) : limit;
+  const { attemptsMax, windowMs } = restartConfigOf(service?.spec?.task);
+  // The first failure is kept too, and may be older than the window.
+  return attemptsMax > 0 ? Math.max(limit, attemptsMax + (windowMs > 0 ? 2 : 1)) : limit;
 }

@@ -121,9 +121,10 @@ function preempt(tx: WriteTransaction, planned: PlannedPreemption, context: Writ
   const taskName = nameOf(task);
   const preemptedBy = { taskId: task.id, taskName, priority: priorityOf(task) };
   for (const victim of victims) {
-    const status = statusWith(victim, { message: `preempted by ${taskName}` });
+    const stopReason = `preempted by ${taskName}`;
+    const status = statusWith(victim, { message: stopReason });
     const desiredState = TaskState.SHUTDOWN;
-    tx.update('task', { ...victim, desiredState, preemptedBy, status });
+    tx.update('task', { ...victim, desiredState, preemptedBy, status, stopReason });
   }
   for (const id of displaced) {
     const other = tx.get('task', id);

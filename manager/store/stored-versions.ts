@@ -67,6 +67,8 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'Task.jobRun': 1,
   'Task.jobFailures': 1,
   'Task.volumes': 1,
+  'Task.stopReason': 3,
+  'Task.isLost': 3,
   'Service.dependencyStatus': 2,
   'Service.skippedVersion': 3,
   'StackRevision.baseline': 3,

@@ -18896,6 +18896,8 @@ export interface Task {
   readonly imageDigests: readonly ImageDigest[];
   readonly jobRun: number;
   readonly jobFailures: number;
+  readonly stopReason: string;
+  readonly isLost: boolean;
   readonly volumes: readonly TaskVolume[];
 }
 const sharedTaskSpec = new SharedValues<TaskSpec>();
@@ -18924,10 +18926,12 @@ export const Task: MessageCodec<Task> = {
     { name: 'imageDigests', number: 40, type: 'object', shape: 'list', message: (): MessageCodec<never> => ImageDigest as MessageCodec<never> },
     { name: 'jobRun', number: 50, type: 'uint32', shape: 'one' },
     { name: 'jobFailures', number: 51, type: 'uint32', shape: 'one' },
+    { name: 'stopReason', number: 60, type: 'string', shape: 'one' },
+    { name: 'isLost', number: 61, type: 'bool', shape: 'one' },
     { name: 'volumes', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskVolume as MessageCodec<never> },
   ],
   create(init) {
-    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, volumes: [], ...init };
+    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -18957,6 +18961,8 @@ export const Task: MessageCodec<Task> = {
     for (const v of m.imageDigests) ImageDigest.write(v, w.uint32(322).fork()).ldelim();
     if (m.jobRun !== 0) w.uint32(400).uint32(m.jobRun);
     if (m.jobFailures !== 0) w.uint32(408).uint32(m.jobFailures);
+    if (m.stopReason !== '') w.uint32(482).string(m.stopReason);
+    if (m.isLost !== false) w.uint32(488).bool(m.isLost);
     for (const v of m.volumes) TaskVolume.write(v, w.uint32(722).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -19035,6 +19041,12 @@ export const Task: MessageCodec<Task> = {
           break;
         case 51:
           m.jobFailures = r.uint32();
+          break;
+        case 60:
+          m.stopReason = r.string();
+          break;
+        case 61:
+          m.isLost = r.bool();
           break;
         case 90:
           m.volumes.push(TaskVolume.read(r, r.uint32() + r.pos));

@@ -29,6 +29,7 @@ import { findCommand } from '#cli/build-program';
 import { dockerCommands } from '#cli/docker-commands';
 import { pathOf, wholeProgram, withCommands } from '#test/_support/compatibility/command-promises';
 import { FakeDaemon, startMs, tsctl } from '#test/_support/fake-cli';
+import { taskRow } from '#cli/service/task-list';
 
 const service = (name: string, version: number): Service =>
   Service.create({
@@ -326,4 +327,11 @@ test('flags of commands with many flags are grouped under headings', async (t) =
       t.true(parts.get(heading)?.includes(`${flag} `), `${line}: ${flag} under ${heading}`);
     t.is(parts.get('Options')?.match(/^ +-/gm)?.length, 1, 'all but --help has a heading');
   }
+});
+
+test('ps shows why a task was stopped, and how many failures came before it', (t) => {
+  const status = TaskStatus.create({ state: TaskState.SHUTDOWN, changedAtMs: 1_000 });
+  const task = Task.create({ status, restartCount: 4, stopReason: 'node is down' });
+  const row = taskRow(task, false, { nowMs: 6_000, isTruncated: true, nodeName: String });
+  t.deepEqual(row.slice(5, 7), ['Shutdown 5 seconds ago (restart 4)', '"node is down"']);
 });

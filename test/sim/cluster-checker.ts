@@ -175,8 +175,13 @@ export class ClusterChecker {
         other.desiredState <= RUNNING &&
         stateOf(other) < COMPLETE,
     );
+    // The replacement of a lost task is only prepared.
+    const isStandingBy =
+      wanted.length === 2 &&
+      wanted.some(({ isLost }) => isLost) &&
+      wanted.some(({ desiredState }) => desiredState === READY);
     check(
-      wanted.length <= 1,
+      wanted.length <= 1 || isStandingBy,
       () => `slot ${task.slot} of ${service.spec?.name} has ${wanted.map(({ id }) => id).join()}`,
     );
   }

@@ -9,16 +9,19 @@ import {
   RestartCondition,
   TaskState,
   TaskStateNames,
+  writtenMountsOf,
 } from '#proto';
 import type { Task } from '#proto';
 import { shellQuote, unreachableDeadlineMs, unreachableTaintKey } from '#scheduler';
 import { disruptionOf } from '../../disruption/index.ts';
 import { isActive } from '../../orchestrator/job-runs.ts';
+import { passesAddresses } from '../../orchestrator/lost-tasks.ts';
 import { isGivenUp } from '../../orchestrator/restart.ts';
 import { isGlobal, restartConfigOf, tolerationsOf } from '../../tasks/service-config.ts';
 import { isEndedByItself, isOnNode, isRunning, isStopped } from '../../tasks/task-state.ts';
 import { isUnready, isWanted, stateOf } from '../../tasks/task-state.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
+import { errorOf, restartDetails } from './describe-restarts.ts';
 import { volumeDetails } from './describe-volumes.ts';
 
 export interface StateDescription {
@@ -40,7 +43,8 @@ export function describeState(snapshot: ClusterSnapshot, taskInSlot: TaskInSlot)
   const details = [
     ...nodeDetails(snapshot, task),
     ...volumeDetails(snapshot, task),
-    ...backOffDetails(snapshot, taskInSlot),
+    ...restartDetails(task, taskInSlot.slot, isDelayed(snapshot, task)),
+    ...lostDetails(snapshot, taskInSlot),
   ];
   const { runNotBeforeMs } = task;
   const untilMs = isDelayed(snapshot, task) ? runNotBeforeMs : 0;
@@ -57,7 +61,7 @@ function reasonOf(snapshot: ClusterSnapshot, taskInSlot: TaskInSlot): string {
   const state = stateOf(task);
   const node = snapshot.nodeName(task.nodeId);
   if (!isWanted(task) && !isStopped(task)) {
-    const why = task.status?.message;
+    const why = task.stopReason || task.status?.message;
     return `being stopped${why ? `: ${why}` : ''}`;
   }
   switch (state) {
@@ -96,6 +100,29 @@ function startingReason({ status }: Task, node: string): string {
   return `starting containers on ${node}`;
 }
 
+/** Whether failed health checks would stop the task if it had no volume. */
+function isWaitingForRecovery(task: Task): boolean {
+  const isFailing = task.status?.containers.some(
+    ({ health }) => health?.state === HealthState.STARTING && health.failingStreak > 0,
+  );
+  return (
+    isFailing === true &&
+    isWanted(task) &&
+    !isStopped(task) &&
+    writtenMountsOf(task.spec).length > 0
+  );
+}
+
+/** For the replacement of a task on a DOWN node. */
+function lostDetails(snapshot: ClusterSnapshot, { task, slot }: TaskInSlot): readonly string[] {
+  const lost = slot.find((other) => other.isLost && isWanted(other));
+  if (lost === undefined || lost === task || !isWanted(task)) return [];
+  const name = snapshot.nodeName(lost.nodeId);
+  return [
+    `it replaces task ${shortId(lost.id)} on ${name}, which is down; that task keeps running if the node returns first`,
+  ];
+}
+
 /** The failures before the last one, which is in the task's error. */
 function healthDetails({ status }: Task): readonly string[] {
   const outputsOf = (kind: 'health' | 'readiness'): readonly string[] => {
@@ -113,6 +140,11 @@ function nodeDetails(snapshot: ClusterSnapshot, task: Task): readonly string[] {
   const details: string[] = [];
   if (task.movedFromNodeId !== '')
     details.push(`moved from ${snapshot.nodeName(task.movedFromNodeId)} by rebalancing`);
+  if (isWaitingForRecovery(task))
+    details.push(
+      'it gets no connections, and is not stopped before a health check has passed once:' +
+        ' it has a volume, and may be recovering its data',
+    );
   if (task.preemptedBy !== undefined) {
     const { taskName, priority } = task.preemptedBy;
     details.push(`preempted by ${taskName} (priority ${priority})`);
@@ -166,11 +198,14 @@ function lostNodeText(snapshot: ClusterSnapshot, task: Task): string {
   const service = snapshot.image.get('service', task.serviceId);
   if (node === undefined || !isWanted(task))
     return 'it is unknown whether the task still runs there';
+  if (task.isLost) return 'the task keeps running if the node returns before a new task can start';
   const untilMs = unreachableDeadlineMs(node, task, tolerationsOf(service?.spec?.task));
   if (untilMs === undefined && service !== undefined && isGlobal(service))
     return 'the task of a global service stays on it';
   if (untilMs === undefined || untilMs <= snapshot.nowMs)
-    return 'the task is replaced, unless most nodes went down together';
+    return service !== undefined && passesAddresses(service, task)
+      ? 'the task is replaced, unless no other node can run it or most nodes went down together'
+      : 'the task is replaced, unless most nodes went down together';
   const toleration = `--toleration ${unreachableTaintKey}`;
   if (untilMs === Infinity)
     return `the task stays on it until the node is back or removed (${toleration})`;
@@ -205,24 +240,6 @@ function readyReason(snapshot: ClusterSnapshot, { task, slot }: TaskInSlot, node
   if (before === undefined) return `ready on ${node}, about to start`;
   const where = snapshot.nodeName(before.nodeId);
   return `ready on ${node}, waiting for the previous task ${shortId(before.id)} to stop on ${where}`;
-}
-
-/** The previous failures of a task whose start is delayed. */
-function backOffDetails(snapshot: ClusterSnapshot, { task, slot }: TaskInSlot): readonly string[] {
-  if (!isDelayed(snapshot, task)) return [];
-  const last = slot.findLast((other) => other !== task && isEndedByItself(other));
-  const times = task.restartCount === 1 ? 'one failure' : `${task.restartCount} failures in a row`;
-  if (last === undefined) return [`restart back-off after ${times}`];
-  return [`restart back-off after ${times}; the last: ${errorOf(last)}`];
-}
-
-/** The error of a task, or how it ended. */
-export function errorOf(task: Task): string {
-  const { status } = task;
-  const exit = status?.containers.find(({ exitCode }) => exitCode !== 0);
-  if (status?.error) return status.error;
-  if (exit !== undefined) return `container ${exit.name} exited with code ${exit.exitCode}`;
-  return status?.message || (TaskStateNames[stateOf(task)] ?? '').toLowerCase();
 }
 
 const endStates: Readonly<Partial<Record<TaskState, string>>> = {

@@ -16,11 +16,15 @@ import { isRunning, isWanted, stateOf } from '../../tasks/task-state.ts';
 import { explainTask, isWaitingForNode } from './explain-task.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { dependencyNotes } from './dependency-notes.ts';
+import { restartDetails } from './describe-restarts.ts';
 import { describeState } from './describe-state.ts';
+import type { TaskInSlot } from './describe-state.ts';
 import { jobNotes } from './job-notes.ts';
 
 /** Maximum reasons in one answer; a note counts the others. */
 const reasonsMax = 20;
+/** Maximum running tasks whose restarts are explained. */
+const restartedMax = 5;
 
 type TaskGroup = [Task, ...Task[]];
 
@@ -36,14 +40,18 @@ export async function explainService(
 ): Promise<ExplainPlacementResponse> {
   const slots = slotsOf(snapshot, service);
   const groups = new Map<string, TaskGroup>();
+  const restarted: TaskInSlot[] = [];
   let running = 0;
   let wanted = 0;
   for (const slot of slots.values()) {
     if (isJob(service) && slot.some(isComplete)) continue;
     const live = slot.filter(isWanted);
     if (live.length > 0) wanted++;
-    if (live.some((task) => isRunning(task) && !isOnLostNode(snapshot, task))) running++;
-    else {
+    const serving = live.find((task) => isRunning(task) && !isOnLostNode(snapshot, task));
+    if (serving !== undefined) {
+      running++;
+      if (serving.restartCount > 0) restarted.push({ task: serving, slot });
+    } else {
       const newest = slot[slot.length - 1];
       if (newest !== undefined) addTo(groups, reasonKey(snapshot, newest, slot), newest);
     }
@@ -55,7 +63,7 @@ export async function explainService(
     const slot = slots.get(slotKeyOf(task)) ?? [task];
     explanations.push(await explainTask(snapshot, task, { alike: group, slot }));
   }
-  const notes = await notesOn(snapshot, service);
+  const notes = [...(await notesOn(snapshot, service)), ...restartNotes(snapshot, restarted)];
   if (sorted.length > reasonsMax)
     notes.push(`${sorted.length - reasonsMax} more reasons are not shown`);
   return ExplainPlacementResponse.create({
@@ -67,6 +75,18 @@ export async function explainService(
     running,
     notes,
   });
+}
+
+/** About running tasks that follow failures, those with the most first. */
+function restartNotes(snapshot: ClusterSnapshot, all: readonly TaskInSlot[]): readonly string[] {
+  const notes = all
+    .toSorted((a, b) => b.task.restartCount - a.task.restartCount || a.task.slot - b.task.slot)
+    .slice(0, restartedMax)
+    .flatMap(({ task, slot }) =>
+      restartDetails(task, slot, false).map((text) => `task ${snapshot.taskName(task)}: ${text}`),
+    );
+  const more = all.length - restartedMax;
+  return more > 0 ? [...notes, `more restarted tasks: ${more}; see 'tsctl service ps'`] : notes;
 }
 
 /** The slots that should have a task, each with its tasks, oldest first. */

@@ -289,8 +289,10 @@ export class SimulatedCluster {
       return;
     }
     const task = this.tasks.get(change.taskId);
-    if (task === undefined || task.desiredState >= change.state) return;
-    this.#setTask({ ...task, desiredState: change.state });
+    if (task === undefined) return;
+    if (change.kind === 'lost') this.#setTask({ ...task, isLost: change.isLost });
+    else if (task.desiredState < change.state)
+      this.#setTask({ ...task, desiredState: change.state });
   }
 
   /** The decisions of the orchestrator and the scheduler. Returns whether anything changed. */

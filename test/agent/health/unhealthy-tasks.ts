@@ -1,16 +1,24 @@
 /** Health checks by an agent on a simulated host. */
 import test from 'ava';
-import { ContainerSpec, HealthCheck, HealthState, TaskSpec, TaskState } from '#proto';
+import {
+  ContainerSpec,
+  HealthCheck,
+  HealthState,
+  Mount,
+  MountKind,
+  TaskSpec,
+  TaskState,
+} from '#proto';
 import type { TaskStatus } from '#proto';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 const { STARTING, RUNNING, SHUTDOWN, FAILED } = TaskState;
 const command = { args: ['ready'], isShell: true };
 
-async function worldWith(check: Partial<HealthCheck> = {}) {
+async function worldWith(check: Partial<HealthCheck> = {}, mounts: readonly Mount[] = []) {
   const world = new AgentWorld();
   const health = HealthCheck.create({ test: { kind: 'command', command }, ...check });
-  const containers = [ContainerSpec.create({ image: 'web:1', health })];
+  const containers = [ContainerSpec.create({ image: 'web:1', health, mounts })];
   await world.begin();
   const begin = () =>
     world.manager.assign([assigned('t1', { spec: TaskSpec.create({ containers }) })]);
@@ -55,6 +63,34 @@ test('a task that never passes a check fails without having been RUNNING', async
   await world.reaches('t1', FAILED);
   t.is(status()?.runningAtMs, 0);
   t.false(world.manager.states.get('t1')?.includes(RUNNING));
+});
+
+const data = Mount.create({ kind: MountKind.VOLUME, source: 'data', target: '/data' });
+
+test('a task with a volume is not stopped before a check has passed, but afterwards', async (t) => {
+  const { world, begin, status, fail, health } = await worldWith({ intervalMs: 2_000 }, [data]);
+  fail('recovering');
+  begin();
+  await world.clock.advance(50_000);
+  t.is(status()?.state, STARTING);
+  t.like(health(), { state: HealthState.STARTING, failingStreak: 3 }, 'reported once a minute');
+  await world.crash();
+  await world.clock.advance(50_000);
+  t.is(world.container('t1')?.phase, 'running');
+  world.runtime.execOf = () => ({});
+  await world.reaches('t1', RUNNING);
+  fail();
+  await world.reaches('t1', FAILED);
+});
+
+test('a volume that is read-only does not spare a task', async (t) => {
+  const { world, begin, status, fail } = await worldWith({ intervalMs: 2_000 }, [
+    { ...data, isReadOnly: true },
+  ]);
+  fail();
+  begin();
+  await world.reaches('t1', FAILED);
+  t.regex(status()?.error ?? '', /^unhealthy/);
 });
 
 test('a hung check is a failure after its time-out', async (t) => {

@@ -4,6 +4,7 @@ import { ContainerSpec, ControlService, GlobalMode, Network, NetworkSpec, NodeSt
 import { RestartCondition, RestartPolicy, Service, ServiceSpec, TaskSpec, TaskState } from '#proto';
 import { NetworkAttachmentConfig, NodeStatus, Placement, TaskStatus } from '#proto';
 import { Availability, DisruptionConfig, NodeSpec } from '#proto';
+import { ContainerStatus, HealthState, HealthStatus, Mount, MountKind } from '#proto';
 import { ClusterSpec, SchedulingSpec, SchedulingStrategy } from '#proto';
 import type { Node, Task } from '#proto';
 import { ImageIndex } from '#scheduler';
@@ -249,6 +250,43 @@ test('why shows when and why a start is delayed', async (t) => {
     'ready on host1, start delayed;' +
       ' restart back-off after 2 failures in a row; the last: exit code 3; next attempt in 4s; ',
   );
+});
+
+test('why shows the restarts of a running task, with the first and the last failure', async (t) => {
+  const past = { ...on, slot: 1, state: TaskState.FAILED, desired: TaskState.SHUTDOWN };
+  const failed = (id: number, restartCount: number, error: string): Task => ({
+    ...withStatus(web(id, past), { error }),
+    restartCount,
+  });
+  const task = { ...web(1, { ...on, ...running }), restartCount: 9 };
+  const tasks = [failed(7, 0, 'out of memory'), failed(8, 8, 'exit code 1'), task];
+  const own = await worldOf({
+    nodes: [nodeOf('host1')],
+    services: [aService('web', 'web')],
+    tasks,
+  });
+  for (const ref of ['web', task.id]) {
+    const { out } = await why(own, ref);
+    t.regex(out, /restarted after 9 failures in a row; the last: exit code 1/);
+    t.regex(out, /the first failure: out of memory; see 'tsctl service logs web7'/);
+  }
+});
+
+test('why shows the reason for a stop rather than the exit that followed', async (t) => {
+  const containers = [ContainerStatus.create({ name: 'main', exitCode: 143 })];
+  const stopped = web(1, { ...on, state: TaskState.SHUTDOWN, desired: TaskState.SHUTDOWN });
+  const task = { ...withStatus(stopped, { containers }), stopReason: 'node is down' };
+  t.regex(await said({}, task), /^stopped on host1: node is down;/);
+});
+
+test('why says that a task with a volume is not stopped for failed health checks', async (t) => {
+  const health = HealthStatus.create({ state: HealthState.STARTING, failingStreak: 7 });
+  const containers = [ContainerStatus.create({ name: 'main', health })];
+  const mounts = [Mount.create({ kind: MountKind.VOLUME, source: 'data', target: '/data' })];
+  const spec = TaskSpec.create({ containers: [ContainerSpec.create({ mounts })] });
+  const task = withStatus(web(1, { ...on, state: TaskState.STARTING }), { containers });
+  t.regex(await said({}, { ...task, spec }), /health check on host1; .*may be recovering its data/);
+  t.notRegex(await said({}, task), /recovering/);
 });
 
 test('why shows how a task ended and what follows', async (t) => {

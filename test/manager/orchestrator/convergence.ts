@@ -80,7 +80,9 @@ class Model {
           });
         else {
           const task = this.tasks.get(change.taskId);
-          if (task !== undefined && task.desiredState < change.state)
+          if (task === undefined) continue;
+          if (change.kind === 'lost') this.tasks.set(task.id, { ...task, isLost: change.isLost });
+          else if (task.desiredState < change.state)
             this.tasks.set(task.id, { ...task, desiredState: change.state });
         }
       }

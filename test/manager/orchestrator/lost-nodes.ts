@@ -1,8 +1,18 @@
 import test from 'ava';
-import { NodeState, Placement, TaskState } from '#proto';
+import {
+  ClusterSpec,
+  NetworkAddress,
+  NodeSpec,
+  NodeState,
+  Placement,
+  StartOrder,
+  TaskState,
+} from '#proto';
 import type { Task } from '#proto';
 import { parseToleration } from '#cli/flags/parse/taint';
-import { aServiceOf, OrchestrationWorld } from '#test/_support/orchestration';
+import { spreadOver, taskSelector } from '#test/_support/affinity';
+import { aCluster } from '#test/_support/objects';
+import { aServiceOf, OrchestrationWorld, withConstraints } from '#test/_support/orchestration';
 import type { ServiceShape } from '#test/_support/orchestration';
 
 const key = 'node.tessera.io/unreachable';
@@ -120,4 +130,119 @@ test('a task of a global service on a lost node is orphaned after its toleration
   await world.clock.advance(59_000);
   t.is(on(world, 'n1').length, 1);
   await world.clock.until(() => on(world, 'n1').length === 0, 2_000, 'it should stop');
+});
+
+/** A service with one running replica, in a cluster of three nodes. */
+async function single(shape: ServiceShape, clusterVersion = 3) {
+  const world = new OrchestrationWorld();
+  const spec = ClusterSpec.create({ taskHistoryLimit: 5 });
+  await world.write((tx) =>
+    tx.create('cluster', { ...aCluster(), spec, storeVersion: clusterVersion }),
+  );
+  await world.addNodes(3);
+  world.lead();
+  await world.createService(aServiceOf('db', shape));
+  await world.untilRunning('db', 1);
+  const [{ id, nodeId } = { id: '', nodeId: '' }] = world.running('db');
+  const first = (): Task | undefined => world.tasks('db').find((task) => task.id === id);
+  return { world, nodeId, first };
+}
+
+const pinned = withConstraints('node.hostname==n1');
+const ranOn = { desiredState: TaskState.RUNNING, isLost: false, stopReason: '' };
+
+test('a task that cannot go elsewhere runs on when its node returns, also under a new leader', async (t) => {
+  const { world, first } = await single({ task: pinned });
+  await world.loseNode('n1');
+  await world.clock.advance(3_000);
+  t.is(world.tasks('db').length, 2);
+  await world.resign();
+  await comeBack(world, 'n1');
+  world.lead();
+  await world.clock.advance(120_000);
+  t.like(first(), ranOn);
+  t.is(world.tasks('db').length, 1);
+});
+
+test('a task runs on if its node returns while the replacement still pulls its image', async (t) => {
+  const { world, nodeId, first } = await single({});
+  world.agents.prepareMs = 30_000;
+  await world.loseNode(nodeId);
+  await world.clock.advance(10_000);
+  t.is(world.tasks('db').filter((task) => ![nodeId, ''].includes(task.nodeId)).length, 1);
+  await comeBack(world, nodeId);
+  await world.clock.advance(120_000);
+  t.like(first(), ranOn);
+  t.is(world.tasks('db').length, 1);
+});
+
+test('a lost task does not count in a spread, so that its replacement fits its zone', async (t) => {
+  const world = new OrchestrationWorld();
+  const zoneOf = (at: number): string => (at === 4 ? 'b' : 'a');
+  await world.addNodes(4, (at) => ({ spec: NodeSpec.create({ labels: { zone: zoneOf(at) } }) }));
+  world.lead();
+  const topologySpread = [spreadOver('zone', 1, { selector: taskSelector('service.name=db') })];
+  const placement = Placement.create({ topologySpread, replicasMaxPerNode: 1 });
+  await world.createService(aServiceOf('db', { replicas: 3, task: { placement } }));
+  await world.untilRunning('db', 3);
+  const lostId = world.running('db').find(({ nodeId }) => nodeId !== 'n4')?.nodeId ?? '';
+  await world.loseNode(lostId);
+  await world.clock.advance(1_000);
+  t.is(world.running('db').filter(({ nodeId }) => nodeId !== lostId).length, 3);
+});
+
+test('a lost task gives way to a prepared replacement, and records why it was stopped', async (t) => {
+  const { world, nodeId, first } = await single({});
+  await world.loseNode(nodeId);
+  await world.clock.advance(1_000);
+  t.false(world.running('db').some((task) => task.nodeId === nodeId));
+  t.is(world.running('db').length, 1);
+  await comeBack(world, nodeId);
+  await world.clock.advance(1_000);
+  t.like(first(), { status: { state: TaskState.SHUTDOWN }, stopReason: 'node is down' });
+});
+
+test('a lost task that has exited meanwhile is restarted when its node returns', async (t) => {
+  const { world, first } = await single({ task: pinned });
+  await world.loseNode('n1');
+  await world.clock.advance(3_000);
+  await comeBack(world, 'n1');
+  await world.endTask(first()?.id ?? '', TaskState.FAILED);
+  await world.untilRunning('db', 1, 5_000);
+  t.not(world.running('db')[0]?.id, first()?.id);
+});
+
+for (const [what, task, desiredState] of [
+  ['stays if it cannot go elsewhere', pinned, TaskState.RUNNING],
+  ['frees them at once if it can', {}, TaskState.SHUTDOWN],
+] as const)
+  test(`a lost task whose addresses belong to its slot ${what}`, async (t) => {
+    const { world, nodeId, first } = await single({
+      task,
+      spec: { startOrder: StartOrder.ORDERED },
+    });
+    const networks = [NetworkAddress.create({ networkId: 'net', address: '10.0.0.2' })];
+    await world.write((tx) => {
+      for (const one of tx.list('task')) tx.update('task', { ...one, networks });
+    });
+    world.agents.prepareMs = 30_000;
+    await world.loseNode(nodeId);
+    await world.clock.advance(10_000);
+    t.like(first(), { desiredState, isLost: false });
+  });
+
+test('an at-most-one task is not kept once its node must have stopped it', async (t) => {
+  const { world, first } = await single({ task: { ...pinned, isAtMostOne: true } });
+  await world.loseNode('n1');
+  await world.clock.advance(40_000);
+  t.is(world.tasks('db').length, 1);
+  await world.clock.advance(20_000);
+  t.like(first(), { desiredState: TaskState.SHUTDOWN, isLost: false });
+});
+
+test('below cluster version 3 a slot never has a second desired task', async (t) => {
+  const { world, first } = await single({ task: pinned }, 2);
+  await world.loseNode('n1');
+  await world.clock.advance(3_000);
+  t.like(first(), { desiredState: TaskState.SHUTDOWN, isLost: false });
 });

@@ -115,6 +115,27 @@ test('a slot that keeps failing respects the history limit of the cluster', asyn
   t.true(world.tasks('web').length <= 2);
 });
 
+test('the first failure of a crash loop stays in the history, beside the latest ones', async (t) => {
+  const world = await crashing(5);
+  const counts = world.tasks('web').map(({ restartCount }) => restartCount);
+  const newest = Math.max(...counts);
+  t.true(newest > 10);
+  t.deepEqual(
+    counts.toSorted((a, b) => a - b),
+    [0, newest - 3, newest - 2, newest - 1, newest],
+  );
+});
+
+test('a failure after a long run takes the place of an earlier first failure', (t) => {
+  const status = TaskStatus.create({ state: FAILED, runningAtMs: 1, changedAtMs: 3_600_000 });
+  const tasks = [0, 1, 2, 1, 2, 3].map((restartCount, at) => ({
+    ...ended(at),
+    restartCount,
+    ...(at === 2 ? { status } : {}),
+  }));
+  t.deepEqual(reap(tasks, 3), ['t0', 't1', 't3']);
+});
+
 test('the history keeps all tasks that count towards the maximum of restart attempts', async (t) => {
   const world = await crashing(0, 7);
   t.is(world.tasks('web').length, 8);

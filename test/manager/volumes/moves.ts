@@ -73,16 +73,23 @@ test('a copy that fails while nothing can be written is tried again', async (t) 
   t.deepEqual(sim.faults, []);
 });
 
-test('a task on a lost node waits for the node to return', async (t) => {
+test('a task on a lost node runs on when the node returns', async (t) => {
   const sim = new VolumeWorld(2);
   await sim.start(3);
   await writeFor(sim, 1);
   const before = sim.nodeId;
+  const ids = sim.world.tasks('db').map(({ id }) => id);
   await sim.world.setNodeState(before, NodeState.DOWN);
   await sim.world.clock.advance(300_000);
-  t.is(sim.world.running('db').length, 0);
+  t.is(sim.world.tasks('db').filter(({ nodeId }) => nodeId === '').length, 1);
   await sim.world.setNodeState(before, NodeState.READY);
-  await sim.world.untilRunning('db', 1);
+  await writeFor(sim, 5);
+  t.deepEqual(
+    sim.world.tasks('db').map(({ id }) => id),
+    ids,
+  );
+  t.is(sim.world.running('db').length, 1);
+  t.deepEqual(sim.faults, []);
   t.is(sim.nodeId, before);
 });
 
@@ -93,11 +100,30 @@ test('with --on-volume-loss empty the task starts elsewhere after a minute', asy
   const before = sim.nodeId;
   await sim.world.loseNode(before);
   await sim.world.clock.advance(50_000);
-  t.is(sim.world.running('db').length, 0);
-  await sim.world.untilRunning('db', 1);
+  t.like(sim.world.running('db'), [{ nodeId: before, isLost: true }]);
+  await sim.world.clock.advance(11_000);
+  t.like(sim.world.running('db'), [{ nodeId: sim.nodeId, isLost: false }]);
   t.not(sim.nodeId, before);
   t.is(sim.hosts.get(sim.nodeId)?.read(sim.volume?.id ?? ''), '');
   t.like(sim.volume?.oldCopies[0], { nodeId: before, isKept: true });
+});
+
+test('a lost task does not run on once its volume was restored on another node', async (t) => {
+  const sim = new VolumeWorld(4);
+  await sim.start(3);
+  const before = sim.nodeId;
+  const nodeId = before === 'n1' ? 'n2' : 'n1';
+  await sim.world.loseNode(before);
+  await sim.world.clock.advance(5_000);
+  await sim.world.resign();
+  await sim.world.write((tx) => {
+    for (const volume of tx.list('volume')) tx.update('volume', { ...volume, nodeId });
+  });
+  await sim.world.setNodeState(before, NodeState.READY);
+  sim.world.lead();
+  await sim.world.clock.advance(1_000);
+  const old = sim.world.tasks('db').find((task) => task.nodeId === before);
+  t.is(old?.stopReason, 'its volume was replaced by one on another node');
 });
 
 for (let seed = 1; seed <= 40; seed++)
