@@ -1,5 +1,5 @@
 /** Where secrets and configs are in a container. Managers check the paths, agents use them. */
-import type { ContainerSpec, FileReference } from './gen/tessera.ts';
+import type { ContainerSpec, FileReference, TaskSpec } from './gen/tessera.ts';
 
 /** A secret or config of a container. */
 export interface ContainerFile {
@@ -21,3 +21,13 @@ export function filesOf({ secrets, configs }: ContainerSpec): readonly Container
     };
   return [...secrets.map(read('secret')), ...configs.map(read('config'))];
 }
+
+/** Whether the file is the content of a mount: it is copied into a volume, and not mounted itself. */
+export const isContent = ({ mounts }: ContainerSpec, { kind, reference }: ContainerFile): boolean =>
+  kind === 'secret' && mounts.some(({ content }) => content !== '' && content === reference.target);
+
+/** Whether the task has mounts that need cluster version 3. */
+export const hasContentMounts = (spec: TaskSpec | undefined): boolean =>
+  [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ mounts }) =>
+    mounts.some(({ content, file }) => content !== '' || file !== ''),
+  );

@@ -28,7 +28,7 @@ export { clusterMountsOf, clusterVolumesOf, hasVolumePerSlot } from './cluster-v
 export { mountText, writtenMountsOf } from './written-mounts.ts';
 export { needsAnotherPass } from './volume-passes.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';
-export { filesOf } from './file-paths.ts';
+export { filesOf, hasContentMounts, isContent } from './file-paths.ts';
 export type { ContainerFile } from './file-paths.ts';
 export { leaseEndMs, leaseMs, replaceAfterMs } from './task-lease.ts';
 export {

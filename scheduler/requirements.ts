@@ -1,5 +1,11 @@
 /** What the tasks of one service version require of a node, compiled once for all nodes. */
-import { HostProblemImpact, MountKind, askingContainers, clusterVolumesOf } from '#proto';
+import {
+  HostProblemImpact,
+  MountKind,
+  askingContainers,
+  clusterVolumesOf,
+  hasContentMounts,
+} from '#proto';
 import type { ContainerSpec, PortConfig, Task, Toleration } from '#proto';
 import { architectureName, knownConstraints } from './constraint.ts';
 import type { Constraint } from './constraint.ts';
@@ -65,6 +71,7 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
+  if (hasContentMounts(spec)) return 3;
   const isNew =
     spec.isAtMostOne || [...spec.containers, ...spec.initContainers].some(needsVersion1);
   return isNew ? 1 : 0;

@@ -54,6 +54,10 @@ function validateMount(at: string, mount: Mount): void {
     throw invalid(at, `--mount ${target}: existing requires a named volume`);
   if (mount.isCopyDisabled && !isVolume(mount))
     throw invalid(at, `--mount ${target}: volume-nocopy requires type=volume`);
+  if (`${mount.content}${mount.file}` !== '' && !(isVolume(mount) && mount.isCopyDisabled))
+    throw invalid(at, `--mount ${target}: content and file require type=volume and volume-nocopy`);
+  if (!/^(?:\w[\w.-]{0,254})?$/.test(mount.file))
+    throw invalid(`${at}.file`, `--mount ${target}: use a file name without a directory`);
   if (mount.kind === MountKind.TMPFS) {
     if (mount.source !== '')
       throw invalid(`${at}.source`, `--mount ${target}: type=tmpfs takes no source`);
@@ -64,7 +68,7 @@ function validateMount(at: string, mount: Mount): void {
     throw invalid(at, `--mount ${target}: tmpfs-size and tmpfs-mode require type=tmpfs`);
 }
 
-function validateMounts(at: string, mounts: readonly Mount[]): void {
+function validateMounts(at: string, { mounts, secrets }: ContainerSpec): void {
   requireCount(`${at}.mounts`, '--mount', mounts, limits.mountsMax);
   const targets = new Set<string>();
   for (const [index, mount] of mounts.entries()) {
@@ -73,6 +77,11 @@ function validateMounts(at: string, mounts: readonly Mount[]): void {
     if (targets.has(target))
       throw invalid(`${at}.mounts[${index}].target`, `duplicate --mount target ${quoted(target)}`);
     targets.add(target);
+    if (mount.content !== '' && !secrets.some((secret) => secret.target === mount.content))
+      throw invalid(
+        `${at}.mounts[${index}].content`,
+        `--mount ${quoted(target)} gets its files from secret ${quoted(mount.content)}: keep the secret, or remove the mount too`,
+      );
   }
 }
 
@@ -141,7 +150,7 @@ export function validateContainer(at: string, container: ContainerSpec): void {
   validateImage(`${at}.image`, container.image);
   validateContainerLabels(`${at}.labels`, container.labels);
   validateProcess(at, container);
-  validateMounts(at, container.mounts);
+  validateMounts(at, container);
   validateConfinement(at, container);
   validateRuntimeOptions(at, container);
   validateFiles(at, container);

@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger } from '#lib';
@@ -65,6 +65,8 @@ export function hostFiles(
       ),
 
     exists: pathExists,
+
+    isFile: async (path) => (await lstat(path).catch(() => undefined))?.isFile() === true,
 
     removePayloads: (taskId) => asRuntimeError(() => payloads.remove(safeName(taskId))),
 

@@ -40,6 +40,8 @@ export interface HostFiles {
   /** The directory of an anonymous volume; `removeTask` removes it. */
   anonymousVolume(taskId: string, key: string): Promise<string>;
   exists(path: string): Promise<boolean>;
+  /** Whether a path on a local disk is a regular file, and not a link to one. */
+  isFile(path: string): Promise<boolean>;
   /** Removes the secrets and configs of a task. */
   removePayloads(taskId: string): Promise<void>;
   /** Removes the files and anonymous volumes of a task, which need not exist. */

@@ -229,6 +229,15 @@ export interface VolumeContent {
   readonly path: string;
 }
 
+/** Files for a volume that a container mounts at `target`. */
+export interface MountFiles extends VolumeContent {
+  /** An encoded `MountContent`. */
+  readonly content: Uint8Array;
+  /** The container's user; empty = root. */
+  readonly user: string;
+  readonly isWriter: boolean;
+}
+
 export interface Runtime {
   readonly images: Images;
   /** Undefined if images do not come from registries. */
@@ -244,6 +253,8 @@ export interface Runtime {
    * all. IMAGE_NOT_FOUND, RUNTIME_ERROR (for example a full disk).
    */
   fillVolume(volume: VolumeContent, signal: AbortSignal): Promise<void>;
+  /** Copies the files for the container's user. False, without a change, if containers have written to the volume. */
+  copyContent(files: MountFiles, signal: AbortSignal): Promise<boolean>;
   /** Creates snapshot and container object, without starting it. IMAGE_NOT_FOUND, INVALID_SPEC, RUNTIME_ERROR. */
   create(plan: ContainerPlan, signal: AbortSignal): Promise<void>;
   /**

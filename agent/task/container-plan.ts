@@ -1,7 +1,7 @@
 /** Builds everything that the runtime needs from the spec, the image config and the prepared resources. Pure. */
 import { ClusterError, shortId } from '#lib';
 import type { ContainerSpec, Mount, Task } from '#proto';
-import { MountKind, SecurityOptions, filesOf } from '#proto';
+import { MountKind, SecurityOptions, filesOf, isContent } from '#proto';
 import { healthLabels, healthPlan, readinessPlan } from '../health/health-plan.ts';
 import type { TaskFiles } from '../host/host-files.ts';
 import type { ContainerMount, ContainerPlan, ImageConfig } from '../runtime/port.ts';
@@ -145,9 +145,9 @@ const isReserved = (key: string): boolean =>
 function mountsOf(input: ContainerPlanInput): readonly ContainerMount[] {
   const { files, container, image } = input;
   const requested = container.spec.mounts.map((mount) => mountOf(input, mount));
-  const payloads = filesOf(container.spec).map(({ path }) =>
-    bind(payloadOf(input, path), path, true),
-  );
+  const payloads = filesOf(container.spec)
+    .filter((file) => !isContent(container.spec, file))
+    .map(({ path }) => bind(payloadOf(input, path), path, true));
   const taken = new Set([...requested, ...payloads].map(({ target }) => target));
   const anonymous = image.volumes
     .filter((target) => !taken.has(target))
@@ -215,6 +215,8 @@ export interface VolumeNeed {
   readonly source: string;
   /** Volumes only: the image directory that is copied into an empty one. */
   readonly content?: ImageDirectory;
+  /** Set if the mount has files of its own, or is a single file. */
+  readonly files?: { readonly mount: Mount; readonly container: ContainerSpec };
 }
 
 /** The mounts of all containers, and the volumes that their images declare. */
@@ -230,6 +232,8 @@ export function volumeNeeds(
       const named = mount.isExisting ? 'existing' : 'named';
       const own = mount.kind === MountKind.CLUSTER ? 'cluster' : named;
       const kind = mount.source === '' ? 'anonymous' : own;
+      if (mount.content !== '' || mount.file !== '')
+        return { key, kind, source: mount.source, files: { mount, container: spec } };
       if (mount.isCopyDisabled) return { key, kind, source: mount.source };
       return { key, kind, source: mount.source, content: contentOf(spec, mount.target) };
     });

@@ -12,7 +12,7 @@ import type { NodeDescription, Task, TaskSpec } from '#proto';
 import type { ListeningSockets, NetworkRequest } from '../runtime/network-port.ts';
 import type { ContainerState } from '../runtime/port.ts';
 import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
-import { payloadFilesOf } from './payload-files-of.ts';
+import { contentOf, payloadFilesOf } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
 import { postStartMs, runPostStart, runPreStop } from './run-hooks.ts';
 import type { HostStep } from './steps.ts';
@@ -192,9 +192,39 @@ async function prepareVolumes(
     const path = await volumePath(host, record.task, need, signal);
     if (need.content !== undefined)
       await host.runtime.fillVolume({ ...need.content, path }, signal);
+    const source = await withFiles(host, record, need, path, signal);
     signal.throwIfAborted();
-    record.volumes.set(need.key, path);
+    record.volumes.set(need.key, source);
   }
+}
+
+/** Copies a mount's content into its volume at `path`, and returns the path to mount. */
+async function withFiles(
+  host: TaskHost,
+  { task, images }: TaskRecord,
+  { files, source }: VolumeNeed,
+  path: string,
+  signal: AbortSignal,
+): Promise<string> {
+  if (files === undefined) return path;
+  const { mount, container } = files;
+  const content = contentOf(host, container, mount);
+  if (content !== undefined) {
+    const { image } = container;
+    const user = container.user || (images.get(image)?.user ?? '');
+    const copy = { image, user, target: mount.target, path, content, isWriter: !mount.isReadOnly };
+    if (!(await host.runtime.copyContent(copy, signal)))
+      host.log.info('files not copied: containers have changed the volume', {
+        taskId: task.id,
+        volume: source,
+      });
+  }
+  if (mount.file === '') return path;
+  if (await host.files.isFile(`${path}/${mount.file}`)) return `${path}/${mount.file}`;
+  throw new ClusterError(
+    'INVALID_SPEC',
+    `volume ${source} has no file for ${mount.target}: deploy from a directory that has the file, or use another path if the volume holds a directory`,
+  );
 }
 
 /** Like docker, the host keeps storage mounted only while a task uses it. */

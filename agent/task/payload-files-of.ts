@@ -1,6 +1,6 @@
 import { ClusterError } from '#lib';
 import { filesOf, fillFile } from '#proto';
-import type { ContainerFile, ContainerSpec, Payload, Task } from '#proto';
+import type { ContainerFile, ContainerSpec, Mount, Payload, Task } from '#proto';
 import type { PayloadFile } from '../host/payload-files.ts';
 import type { TaskHost } from './task-host.ts';
 import { containersOf, factsOf } from './task-spec.ts';
@@ -23,6 +23,18 @@ export async function payloadFilesOf(host: Host, task: Task): Promise<readonly P
       files.push({ key: `${container}/${file.path}`, data, uid, gid, mode });
     }
   return files;
+}
+
+/** The encoded `MountContent` of a mount; undefined if it has none. UNAVAILABLE as above. */
+export function contentOf(
+  host: Host,
+  spec: ContainerSpec,
+  { content }: Mount,
+): Uint8Array | undefined {
+  const file = filesOf(spec).find(
+    ({ kind, reference }) => kind === 'secret' && content !== '' && reference.target === content,
+  );
+  return file && payloadOf(host, file).data;
 }
 
 function payloadOf(host: Host, { kind, reference }: ContainerFile): Payload {

@@ -1,6 +1,9 @@
 /** Reads a chart's YAML files. */
 import { ClusterError, messageOf } from '#lib';
 import { parseYaml } from '#lib/chart-functions-io';
+import { exceededExpansion, exceededLimit, positionIn } from '../flags/parse/yaml-limits.ts';
+import type { Excess } from '../flags/parse/yaml-limits.ts';
+import { findYamlMistake } from '../flags/parse/yaml-mistakes.ts';
 import { isValues, overlay } from './values.ts';
 import type { Values } from './values.ts';
 
@@ -11,18 +14,25 @@ import type { Values } from './values.ts';
 export function readChartYaml(file: string, text: string): Values {
   const invalid = (why: string, cause?: unknown): ClusterError =>
     new ClusterError('INVALID_ARGUMENT', `${file}: ${why}`, { cause });
+  const refuse = (excess: Excess | undefined): void => {
+    if (excess === undefined) return;
+    const { line, column } = positionIn(text, excess.offset);
+    throw new ClusterError('INVALID_ARGUMENT', `${file}:${line}:${column}: ${excess.cause}`);
+  };
+  refuse(exceededLimit(text));
+  const documents = parseYaml(text);
+  refuse(exceededExpansion(documents));
   let values: Values = {};
-  for (const document of parseYaml(text)) {
+  for (const document of documents) {
     const [error] = document.errors;
     if (error !== undefined) {
-      const { line = 1, col = 1 } = error.linePos?.[0] ?? {};
-      const [first = ''] = error.message.split('\n');
-      const why = first.replace(/ at line \d+, column \d+:$/, '');
-      throw new ClusterError('INVALID_ARGUMENT', `${file}:${line}:${col}: not valid YAML: ${why}`);
+      const { offset, message } = findYamlMistake(text, document, error);
+      const why = message.replace(/ at line \d+, column \d+:\n[^]*/, '');
+      refuse({ offset, cause: `not valid YAML: ${why}` });
     }
     let value: unknown;
     try {
-      value = document.toJS({ maxAliasCount: 1_000 }) as unknown;
+      value = document.toJS({ maxAliasCount: -1 }) as unknown;
     } catch (cause) {
       throw invalid(`not valid YAML: ${messageOf(cause)}`, cause);
     }

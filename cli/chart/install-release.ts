@@ -6,6 +6,7 @@ import { parseDuration } from '../flags/parse/duration.ts';
 import { addPlanFlags, isPlanWanted, planDeployment } from '../plan/plan-change.ts';
 import type { PlanFlags } from '../plan/plan-change.ts';
 import { deployStack } from '../stack/deploy-stack.ts';
+import { readDeployedStack } from '../stack/deployed-stack.ts';
 import { withLogins } from '../stack/registry-logins.ts';
 import { prepareRelease } from './release-spec.ts';
 import type { CurrentRelease } from './release.ts';
@@ -58,7 +59,8 @@ export async function installRelease(
   const revision = current?.stack.revision ?? 0;
   const chart = await openSource(cli, reference, flags);
   const release = { name, revision: revision + 1, isUpgrade: current !== undefined };
-  const prepared = await prepareRelease(cli, chart, values, release);
+  const deployed = current && (await readDeployedStack(connection, name, false));
+  const prepared = await prepareRelease(cli, chart, values, release, deployed);
   const { notes } = prepared;
   const spec = flags.withRegistryAuth === true ? withLogins(cli, prepared.spec) : prepared.spec;
   const settings = {

@@ -5,8 +5,10 @@ import { UsageError } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import type { ComposeProject, ReadProject } from '../compose/index.ts';
 import { checkSupport } from '../stack/check-support.ts';
+import { checkStack } from '../stack/check-stack.ts';
+import type { DeployedStack } from '../stack/convert/context.ts';
 import { neededPaths, stackSpecOf } from '../stack/convert/stack-spec.ts';
-import type { LocalFile } from '../stack/local-file.ts';
+import type { LocalFile, RegularFile } from '../stack/local-file.ts';
 import { chartRoot, projectContents, readChartProject } from './chart-project.ts';
 import type { Chart } from './chart.ts';
 import { checkValues } from './check-values.ts';
@@ -24,20 +26,20 @@ export interface PreparedRelease {
 
 const isLocal = (path: string): boolean => path.startsWith(`${chartRoot}/`);
 
+function regularFile(content: Uint8Array | string): RegularFile {
+  const data = typeof content === 'string' ? new TextEncoder().encode(content) : content;
+  // Chart archives do not preserve file modes, so a shebang marks a file as executable.
+  return { kind: 'file', data, isExecutable: data[0] === 0x23 && data[1] === 0x21 };
+}
+
 /** Files that documents refer to come from the chart, never from this machine. */
 function localFile(contents: ReturnType<typeof projectContents>, path: string): LocalFile {
   const content = contents.get(path);
-  if (content !== undefined) {
-    const data = typeof content === 'string' ? new TextEncoder().encode(content) : content;
-    // Chart archives do not preserve file modes, so a shebang marks a file as executable.
-    return { kind: 'file', data, isExecutable: data[0] === 0x23 && data[1] === 0x21 };
-  }
-  const inside = [...contents.keys()].filter((one) => one.startsWith(`${path}/`));
-  if (inside.length === 0) return { kind: 'missing' };
-  const files = inside.map(
-    (one) => [one.slice(path.length + 1), localFile(contents, one)] as const,
-  );
-  return { kind: 'folder', files: new Map(files) };
+  if (content !== undefined) return regularFile(content);
+  const files = [...contents]
+    .filter(([one]) => one.startsWith(`${path}/`))
+    .map(([one, data]) => [one.slice(path.length + 1), regularFile(data)] as const);
+  return files.length === 0 ? { kind: 'missing' } : { kind: 'folder', files: new Map(files) };
 }
 
 /** Tests run as jobs and are not retried. */
@@ -73,11 +75,23 @@ export interface RenderedStack {
   readonly warnings: readonly string[];
 }
 
+interface StackOptions {
+  readonly deployed?: DeployedStack | undefined;
+  /** Also run the checks that a manager would run. */
+  readonly isChecked?: boolean;
+}
+
 /** Leaves `spec.chart` unset. Throws a usage error for features that a cluster does not support. */
-export async function stackOf(name: string, rendered: RenderedChart): Promise<RenderedStack> {
+export async function stackOf(
+  name: string,
+  rendered: RenderedChart,
+  { deployed, isChecked = false }: StackOptions = {},
+): Promise<RenderedStack> {
   const read = await projectOf(name, rendered);
   try {
-    return convertedStack(name, rendered, read);
+    const stack = convertedStack(name, rendered, read, deployed);
+    if (isChecked) checkStack(read.project, stack.spec);
+    return stack;
   } catch (error) {
     throw error instanceof UsageError ? read.errorWithLocation(error) : error;
   }
@@ -87,13 +101,14 @@ function convertedStack(
   name: string,
   rendered: RenderedChart,
   { project, tests, warnings, withLocation }: Awaited<ReturnType<typeof projectOf>>,
+  deployed: DeployedStack | undefined,
 ): RenderedStack {
   const support = checkSupport(project);
   const contents = projectContents(rendered);
   const files = new Map(
     neededPaths(project, isLocal).map((path) => [path, localFile(contents, path)] as const),
   );
-  const converted = stackSpecOf(project, { files, env: new Map(), isLocal });
+  const converted = stackSpecOf(project, { files, env: new Map(), isLocal, deployed });
   const testNames = new Set([...tests].map((key) => `${name}_${key}`));
   const isTest = (service: ServiceSpec): boolean => testNames.has(service.name);
   const { services } = converted.spec;
@@ -113,11 +128,12 @@ export async function prepareRelease(
   chart: Chart,
   given: Values,
   release: Release,
+  deployed?: DeployedStack,
 ): Promise<PreparedRelease> {
   const resolved = resolveValues(chart, given);
   await checkValues(resolved);
   const rendered = renderChart(resolved, release);
-  const stack = await stackOf(release.name, rendered);
+  const stack = await stackOf(release.name, rendered, { deployed });
   for (const message of stack.warnings) cli.terminal.err(`tsctl: warning: ${message}\n`);
   const { name, version, appVersion } = chart.metadata;
   const values = JSON.stringify(withoutSecrets(resolved, given));

@@ -30,7 +30,8 @@ export const command: CommandModule = {
           path,
           values,
           () => openSource(cli, path, options),
-          async (rendered) => (await stackOf('test-release', rendered)).warnings,
+          async (rendered) =>
+            (await stackOf('test-release', rendered, { isChecked: true })).warnings,
         );
         const isBad = found.some(
           ({ severity }) =>

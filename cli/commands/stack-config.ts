@@ -1,10 +1,12 @@
 import type { StackSpec } from '#proto';
+import { UsageError } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandModule } from '../command.ts';
 import { projectText } from '../compose/index.ts';
 import { parseChoice } from '../flags/parse/choice.ts';
 import { addExamples } from '../flags/shared-flags.ts';
 import { renderTable } from '../output/table.ts';
+import { checkStack } from '../stack/check-stack.ts';
 import { addProjectFlags, convertFiles, readFiles } from '../stack/read-stack.ts';
 import type { ProjectFlags } from '../stack/read-stack.ts';
 import { supportTables } from '../stack/support.ts';
@@ -78,6 +80,11 @@ export const command: CommandModule = {
             : projectText(read.project, format),
         );
       const { spec, idle } = await convertFiles(cli, read);
+      try {
+        checkStack(read.project, spec);
+      } catch (error) {
+        throw error instanceof UsageError ? read.errorWithLocation(error) : error;
+      }
       if (idle.length > 0)
         cli.terminal.err(
           `tsctl: these attributes have no effect in a cluster: ${idle.join(', ')}\n`,

@@ -1,4 +1,3 @@
-import type { StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { CommandModule } from '../command.ts';
 import { parseChoice } from '../flags/parse/choice.ts';
@@ -9,7 +8,7 @@ import type { PlanFlags } from '../plan/plan-change.ts';
 import { withCurrentImages } from '../plan/current-images.ts';
 import { deployStack } from '../stack/deploy-stack.ts';
 import { addProjectFlags, readStack } from '../stack/read-stack.ts';
-import type { ProjectFlags } from '../stack/read-stack.ts';
+import type { ProjectFlags, ReadStack } from '../stack/read-stack.ts';
 import { withLogins } from '../stack/registry-logins.ts';
 
 interface Options extends ProjectFlags, PlanFlags {
@@ -82,10 +81,10 @@ async function deploy(cli: Cli, name: string | undefined, options: Options): Pro
     keepsFailed: options.keepFailed === true,
     timeoutMs,
   };
-  const spec = await describedStack(cli, name, options);
+  const { spec, fileValues } = await describedStack(cli, name, options);
   const connection = await cli.connect();
   if (isPlanWanted(options)) {
-    await planDeployment(cli, connection, { ...settings, spec }, options);
+    await planDeployment(cli, connection, { ...settings, spec }, options, fileValues);
     return;
   }
   await deployStack(cli, connection, spec, {
@@ -99,11 +98,11 @@ async function describedStack(
   cli: Cli,
   name: string | undefined,
   options: Options,
-): Promise<StackSpec> {
+): Promise<ReadStack> {
   const builds = { isAll: options.build === true, isQuiet: options.quiet === true };
   // A saved plan must name the images that it will run.
   const isBuilding = !isPlanWanted(options) || options.planOut !== undefined;
   const read = await readStack(cli, name, options, isBuilding ? builds : undefined);
   const spec = isBuilding ? read.spec : await withCurrentImages(cli, read, builds.isAll);
-  return options.withRegistryAuth === true ? withLogins(cli, spec) : spec;
+  return { ...read, spec: options.withRegistryAuth === true ? withLogins(cli, spec) : spec };
 }

@@ -3,6 +3,7 @@ import type { UsageError } from '../cli.ts';
 import { errorWithLocation, withLocation } from './attribute-location.ts';
 import { loadProject } from './load/load-project.ts';
 import type { LoadRequest, ProjectFiles } from './load/load-project.ts';
+import { projectPath } from './load/local-paths.ts';
 import type { ComposeProject } from './model.ts';
 import type { Place } from './node.ts';
 import { normalise } from './normal/normalise.ts';
@@ -18,8 +19,12 @@ export interface ReadProject {
   readonly folder: string;
   /** Variables from the caller's environment and `.env`, from which secrets and configs may take their content. */
   readonly env: ReadonlyMap<string, string>;
-  /** Absolute forms of the relative paths, which refer to the user's machine. */
-  readonly localPaths: ReadonlySet<string>;
+  /** Whether an absolute path was written as a relative one, and so refers to the user's machine. */
+  readonly isLocal: (path: string) => boolean;
+  /** Such a path, or one inside it, as it is in every checkout: `./data`, `../shared`, `~/.app`. */
+  readonly projectPath: (path: string) => string;
+  /** The values in `.env` and in the services' `env_file`, which may be passwords. */
+  readonly fileValues: ReadonlySet<string>;
   /** Formatted as `FILE:LINE:COLUMN: ATTRIBUTE: CAUSE`. */
   readonly warnings: readonly string[];
   /** Adds `FILE:LINE:COLUMN` to a message about the project that starts with an attribute. */
@@ -38,13 +43,16 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
   const warn = (message: string, at: Place): void => {
     warnings.add(`${placeText(at)}: ${message}`);
   };
-  const project = await normalise(loaded, { files, warn });
+  const fileValues = new Set(loaded.fileValues);
+  const project = await normalise(loaded, { files, warn, fileValues });
   const { folder, env, localPaths, root } = loaded;
   return {
     project,
     folder,
     env,
-    localPaths,
+    isLocal: (path) => localPaths.has(path),
+    projectPath: (path) => projectPath(path, folder, localPaths),
+    fileValues,
     warnings: [...warnings],
     withLocation: (message) => withLocation(root, message),
     errorWithLocation: (error) => errorWithLocation(root, error),

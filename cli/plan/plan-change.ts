@@ -9,6 +9,8 @@ import type { Connection } from '../client/connection.ts';
 import { writeOutputFile } from '../files/output-file-io.ts';
 import { addFormatFlag, formatOf, printValue } from '../output/format.ts';
 import { printableMessage } from '../output/inspect.ts';
+import { requireContentSupport } from '../stack/deployed-stack.ts';
+import { withHiddenValues } from './hidden-values.ts';
 import { planFileText } from './plan-file.ts';
 import { isEmpty, planText, summaryOf } from './plan-text.ts';
 
@@ -63,31 +65,36 @@ export async function withPlanCodes(flags: PlanFlags, run: () => Promise<void>):
 }
 
 /** Plans a stack deployment, from Compose files or from a chart. */
-export function planDeployment(
+export async function planDeployment(
   cli: Cli,
   connection: Connection,
   request: Partial<DeployStackRequest>,
   flags: PlanFlags,
+  hidden?: ReadonlySet<string>,
 ): Promise<void> {
+  await requireContentSupport(connection, request.spec);
   const deployStack = DeployStackRequest.create(request);
-  return planChange(cli, connection, { request: { kind: 'deployStack', deployStack } }, flags);
+  const change = { request: { kind: 'deployStack', deployStack } } as const;
+  await planChange(cli, connection, change, flags, hidden);
 }
 
-/** Prints what the change would do, and sets the exit code: 0 = no changes, 2 = changes. */
+/** Prints what the change would do, and sets the exit code: 0 = no changes, 2 = changes. `hidden`: values that are not printed. */
 export async function planChange(
   cli: Cli,
   connection: Connection,
   change: PlannedChange,
   { format, planOut }: PlanFlags,
+  hidden: ReadonlySet<string> = new Set(),
 ): Promise<void> {
   const chosen = formatOf(format, ['text', 'json']);
   const isKept = planOut !== undefined;
   const limits = { deadlineMs, signal: cli.signal };
-  const { plan = ChangePlan.create(), sealed } = await connection.call(
+  const { plan: whole = ChangePlan.create(), sealed } = await connection.call(
     ControlService.planChanges,
     { change, isKept },
     limits,
   );
+  const plan = withHiddenValues(whole, hidden);
   for (const warning of plan.warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
   if (chosen === 'text') cli.terminal.out(Buffer.from(planText(plan, cli.terminal.hasColour)));
   else printValue(cli, chosen, printableMessage(ChangePlan, plan));

@@ -77,7 +77,7 @@ function containerSection(service: Service): string[] {
           'Mount',
           `${mount.target} (${word(MountKindNames, mount.kind)} ${mount.source}` +
             `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''}` +
-            `${mount.isShared ? ', shared' : ''})`,
+            `${mount.content === '' ? '' : `, files from secret ${mount.content}`}${mount.isShared ? ', shared' : ''})`,
         ],
       ),
       ...filesOf(container).map(

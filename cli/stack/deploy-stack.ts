@@ -5,6 +5,7 @@ import type { DeployStackRequest, StackChange, StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
 import { lateWarnings } from '../service/late-warnings.ts';
+import { requireContentSupport } from './deployed-stack.ts';
 import { followStack } from './follow-stack.ts';
 import type { Deployment, FinishedDeployment } from './follow-stack.ts';
 
@@ -75,6 +76,7 @@ export async function deployStack(
   spec: StackSpec,
   { isDetached, isQuiet, ...request }: DeployOptions,
 ): Promise<void> {
+  await requireContentSupport(connection, spec);
   const limits = { deadlineMs: callDeadlineMs, signal: cli.signal };
   const answer = await connection.call(ControlService.deployStack, { ...request, spec }, limits);
   for (const warning of answer.warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);

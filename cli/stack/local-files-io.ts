@@ -4,56 +4,64 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { messageOf } from '#lib';
 import { readDataFile } from '#lib/text-file-io';
-import type { LocalFile } from './local-file.ts';
+import { limits } from '#validation';
+import type { LocalFile, RegularFile } from './local-file.ts';
 
-/** The size limit of a config; the manager checks it again. */
-const fileBytesMax = 1_024_000;
-/** Limits for a folder whose files become configs. */
-const folderFilesMax = 32;
+const fileBytesMax = limits.configBytesMax;
+/** Limits for a folder whose files are sent to the cluster. */
+const folderEntriesMax = 1_000;
 const folderBytesMax = 500_000;
-const folderDepthMax = 8;
 
 export const workingFolder = (): string => process.cwd();
 
 export async function readLocalFile(path: string, signal: AbortSignal): Promise<LocalFile> {
   try {
-    const found = await stat(path);
-    if (found.isDirectory()) return { kind: 'folder', files: await filesIn(path, signal) };
-    if (!found.isFile()) return { kind: 'unusable', why: 'it is not a regular file' };
-    if (found.size > fileBytesMax)
-      return { kind: 'unusable', why: `it is larger than ${fileBytesMax} bytes` };
-    const data = await readDataFile(path, { bytesMax: fileBytesMax, signal });
-    return { kind: 'file', data, isExecutable: (found.mode & 0o111) !== 0 };
+    if (!(await stat(path)).isDirectory()) return await readRegular(path, 'it', signal);
   } catch (error) {
+    signal.throwIfAborted();
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
     return isMissing ? { kind: 'missing' } : { kind: 'unusable', why: messageOf(error) };
   }
+  try {
+    return await readFolder(path, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    return { kind: 'unusable', why: messageOf(error), isFolder: true };
+  }
 }
 
-/** Undefined if there are too many files, or they are too large. */
-async function filesIn(
-  folder: string,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, LocalFile> | undefined> {
-  const names: string[] = [];
-  const visit = async (below: string, depth: number): Promise<boolean> => {
-    if (depth > folderDepthMax) return false;
-    for (const entry of await readdir(join(folder, below), { withFileTypes: true })) {
-      const name = below === '' ? entry.name : `${below}/${entry.name}`;
-      if (entry.isDirectory() ? !(await visit(name, depth + 1)) : names.push(name) > folderFilesMax)
-        return false;
-    }
-    return true;
+/** `name`: for errors. */
+async function readRegular(path: string, name: string, signal: AbortSignal): Promise<RegularFile> {
+  const found = await stat(path);
+  if (!found.isFile()) throw new Error(`${name} is not a regular file`);
+  if (found.size > fileBytesMax) throw new Error(`${name} is larger than ${fileBytesMax} bytes`);
+  const data = await readDataFile(path, { bytesMax: fileBytesMax, signal });
+  const { mode, uid, gid } = found;
+  const access = (mode & 0o004) === 0 ? { access: { mode: mode & 0o777, uid, gid } } : {};
+  return { kind: 'file', data, isExecutable: (mode & 0o111) !== 0, ...access };
+}
+
+/** Throws unless all of it can be sent: a part of a database would be worse than nothing. */
+async function readFolder(folder: string, signal: AbortSignal): Promise<LocalFile> {
+  const [names, emptyFolders]: [string[], string[]] = [[], []];
+  let count = 0;
+  const visit = async (below: string): Promise<void> => {
+    const entries = await readdir(join(folder, below), { withFileTypes: true });
+    if (entries.length === 0 && below !== '') emptyFolders.push(below);
+    count += entries.length;
+    if (count > folderEntriesMax) throw new Error(`it has more than ${folderEntriesMax} files`);
+    for (const entry of entries)
+      if (entry.isDirectory()) await visit(join(below, entry.name));
+      else names.push(join(below, entry.name));
   };
-  if (!(await visit('', 0))) return undefined;
-  const files = new Map<string, LocalFile>();
+  await visit('');
+  const files = new Map<string, RegularFile>();
   let bytes = 0;
   for (const name of names.sort()) {
-    const file = await readLocalFile(join(folder, name), signal);
-    if (file.kind !== 'file') return undefined;
+    const file = await readRegular(join(folder, name), name, signal);
     bytes += file.data.length;
-    if (bytes > folderBytesMax) return undefined;
+    if (bytes > folderBytesMax) throw new Error(`it is larger than ${folderBytesMax} bytes`);
     files.set(name, file);
   }
-  return files;
+  return { kind: 'folder', files, emptyFolders: emptyFolders.sort() };
 }

@@ -11,8 +11,10 @@ import { withBuiltImages, withImageNames } from './built-images.ts';
 import type { BuildOptions } from './built-images.ts';
 import { checkSupport } from './check-support.ts';
 import type { SupportReport } from './check-support.ts';
-import { neededPaths, stackSpecOf } from './convert/stack-spec.ts';
+import type { DeployedStack } from './convert/context.ts';
+import { boundPaths, neededPaths, stackSpecOf } from './convert/stack-spec.ts';
 import type { ConvertedStack } from './convert/stack-spec.ts';
+import { readDeployedStack } from './deployed-stack.ts';
 import { withUsedObjects } from './used-objects.ts';
 import { readLocalFile, workingFolder } from './local-files-io.ts';
 
@@ -47,9 +49,11 @@ export interface ReadStack {
   readonly spec: StackSpec;
   /** Names of attributes that have no effect in a cluster. */
   readonly idle: readonly string[];
+  /** The values in env files. */
+  readonly fileValues: ReadonlySet<string>;
 }
 
-/** `name` defaults to the project name. Without `builds`, images are only named, not built. */
+/** Converts the files for the cluster. `name` defaults to the project name. Without `builds`, images are only named, not built. */
 export async function readStack(
   cli: Cli,
   name: string | undefined,
@@ -57,12 +61,16 @@ export async function readStack(
   builds?: BuildOptions,
 ): Promise<ReadStack> {
   const read = await readFiles(cli, name, flags);
-  const result = await convertFiles(cli, read);
+  // Errors in the files are reported even if the cluster cannot be reached.
+  await convertedStack(cli, { ...read, project: withImageNames(read.project) }, undefined);
+  const hasBinds = boundPaths(read.project, read.isLocal).length > 0;
+  const deployed = await readDeployedStack(await cli.connect(), read.project.name, hasBinds);
+  const result = await convertFiles(cli, read, deployed);
   if (builds === undefined) return result;
   // Builds are slow, so they run only after the project has been validated.
   const project = await withBuiltImages(cli, read.project, builds);
   if (project === read.project) return result;
-  return { ...result, spec: (await convertedStack(cli, { ...read, project })).spec };
+  return { ...result, spec: (await convertedStack(cli, { ...read, project }, deployed)).spec };
 }
 
 /** The project as the files describe it, whether or not a cluster can run it. */
@@ -85,30 +93,38 @@ export async function readFiles(
 }
 
 /** Images are only named, not built. Prints warnings; throws for features that a cluster does not support. */
-export async function convertFiles(cli: Cli, read: ReadProject): Promise<ReadStack> {
-  const { spec, warnings, idle } = await convertedStack(cli, {
-    ...read,
-    project: withImageNames(read.project),
-  });
+export async function convertFiles(
+  cli: Cli,
+  read: ReadProject,
+  deployed?: DeployedStack,
+): Promise<ReadStack> {
+  const named = { ...read, project: withImageNames(read.project) };
+  const { spec, warnings, idle } = await convertedStack(cli, named, deployed);
   for (const message of [...read.warnings, ...warnings.map(read.withLocation)])
     cli.terminal.err(`tsctl: warning: ${message}\n`);
-  return { project: read.project, spec, idle };
+  return { project: read.project, spec, idle, fileValues: read.fileValues };
 }
 
 /** Also reads the files that the project refers to. Errors carry their location in the Compose file. */
 async function convertedStack(
   cli: Cli,
-  { project, env, localPaths, errorWithLocation }: ReadProject,
+  { project, env, isLocal, projectPath, errorWithLocation }: ReadProject,
+  deployed: DeployedStack | undefined,
 ): Promise<ConvertedStack & SupportReport> {
   try {
     const { warnings, idle } = checkSupport(project);
-    const isLocal = (path: string): boolean => localPaths.has(path);
     const found = await Promise.all(
       neededPaths(project, isLocal).map(
         async (path) => [path, await readLocalFile(path, cli.signal)] as const,
       ),
     );
-    const converted = stackSpecOf(project, { files: new Map(found), env, isLocal });
+    const converted = stackSpecOf(project, {
+      files: new Map(found),
+      env,
+      isLocal,
+      projectPath,
+      deployed,
+    });
     return { spec: converted.spec, warnings: [...warnings, ...converted.warnings], idle };
   } catch (error) {
     throw error instanceof UsageError ? errorWithLocation(error) : error;

@@ -2,8 +2,7 @@
 import { ClusterError, parseCidr } from '#lib';
 import { PublishMode } from '#proto';
 import type { Network, PortConfig, ServiceSpec } from '#proto';
-import { addressOf } from '#scheduler';
-import { invalid, isNodeNetwork, isUsable } from '#validation';
+import { arePortsInConflict, invalid, isNodeNetwork, isUsable } from '#validation';
 import { addressKey, portKey, publishedPortsOf } from '../store/network-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { findNetwork, findService } from './refs.ts';
@@ -114,18 +113,11 @@ function ownerOf(
   return undefined;
 }
 
-/** Two services may publish the same port with mode host: the scheduler keeps them on different nodes. */
 function requirePortFree(tx: ReadTransaction, serviceId: string, port: PortConfig): void {
-  const { protocol, publishedPort, mode } = port;
+  const { protocol, publishedPort } = port;
   for (const other of tx.byIndex('service', 'publishedPort', portKey(protocol, publishedPort))) {
     if (other.id === serviceId) continue;
-    const rival = publishedPortsOf(other).find(
-      (one) =>
-        one.publishedPort === publishedPort &&
-        one.protocol === protocol &&
-        (mode === PublishMode.INGRESS || one.mode === PublishMode.INGRESS) &&
-        isSameAddress(one, port),
-    );
+    const rival = publishedPortsOf(other).find((one) => arePortsInConflict(one, port));
     if (rival === undefined) continue;
     const how = rival.mode === PublishMode.INGRESS ? 'an ingress port' : 'a host-published port';
     throw new ClusterError(
@@ -135,9 +127,4 @@ function requirePortFree(tx: ReadTransaction, serviceId: string, port: PortConfi
       { details: { field: 'spec.endpoint.ports', service: other.id } },
     );
   }
-}
-
-function isSameAddress(a: PortConfig, b: PortConfig): boolean {
-  const [one, other] = [addressOf(a), addressOf(b)];
-  return one === other || one === '' || other === '';
 }

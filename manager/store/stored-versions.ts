@@ -27,6 +27,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'ContainerSpec.configs': 1,
   'ContainerSpec.devices': 1,
   'Mount.isCopyDisabled': 1,
+  'Mount.content': 3,
+  'Mount.file': 3,
   'ServiceSpec.replicatedJob': 1,
   'ServiceSpec.globalJob': 1,
   'ServiceSpec.job': 1,

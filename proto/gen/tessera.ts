@@ -17969,6 +17969,104 @@ export const RegistryAuth: MessageCodec<RegistryAuth> = {
   },
 };
 
+export interface MountContent {
+  readonly entries: readonly ContentEntry[];
+}
+export const MountContent: MessageCodec<MountContent> = {
+  typeName: 'tessera.v1.MountContent',
+  fields: [
+    { name: 'entries', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => ContentEntry as MessageCodec<never> },
+  ],
+  create(init) {
+    return { entries: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.entries) ContentEntry.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MountContent.write, m);
+  },
+  read(r, end) {
+    const m = MountContent.create() as Mutable<MountContent>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.entries.push(ContentEntry.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MountContent;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MountContent.read(r, r.len);
+  },
+};
+
+export interface ContentEntry {
+  readonly path: string;
+  readonly isFolder: boolean;
+  readonly data: Uint8Array;
+  readonly mode: number;
+}
+export const ContentEntry: MessageCodec<ContentEntry> = {
+  typeName: 'tessera.v1.ContentEntry',
+  fields: [
+    { name: 'path', number: 1, type: 'string', shape: 'one' },
+    { name: 'isFolder', number: 2, type: 'bool', shape: 'one' },
+    { name: 'data', number: 3, type: 'bytes', shape: 'one' },
+    { name: 'mode', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { path: '', isFolder: false, data: empty, mode: 0, ...init };
+  },
+  write(m, w) {
+    if (m.path !== '') w.uint32(10).string(m.path);
+    if (m.isFolder !== false) w.uint32(16).bool(m.isFolder);
+    if (m.data.length > 0) w.uint32(26).bytes(m.data);
+    if (m.mode !== 0) w.uint32(32).uint32(m.mode);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ContentEntry.write, m);
+  },
+  read(r, end) {
+    const m = ContentEntry.create() as Mutable<ContentEntry>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.path = r.string();
+          break;
+        case 2:
+          m.isFolder = r.bool();
+          break;
+        case 3:
+          m.data = r.bytes();
+          break;
+        case 4:
+          m.mode = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ContentEntry;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ContentEntry.read(r, r.len);
+  },
+};
+
 export interface Mount {
   readonly kind: MountKind;
   readonly source: string;
@@ -17978,6 +18076,8 @@ export interface Mount {
   readonly tmpfsMode: number;
   readonly isExisting: boolean;
   readonly isCopyDisabled: boolean;
+  readonly content: string;
+  readonly file: string;
   readonly isShared: boolean;
 }
 export const Mount: MessageCodec<Mount> = {
@@ -17991,10 +18091,12 @@ export const Mount: MessageCodec<Mount> = {
     { name: 'tmpfsMode', number: 6, type: 'uint32', shape: 'one' },
     { name: 'isExisting', number: 7, type: 'bool', shape: 'one' },
     { name: 'isCopyDisabled', number: 8, type: 'bool', shape: 'one' },
+    { name: 'content', number: 20, type: 'string', shape: 'one' },
+    { name: 'file', number: 21, type: 'string', shape: 'one' },
     { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, isShared: false, ...init };
+    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, ...init };
   },
   write(m, w) {
     if (m.kind !== 0) w.uint32(8).int32(m.kind);
@@ -18005,6 +18107,8 @@ export const Mount: MessageCodec<Mount> = {
     if (m.tmpfsMode !== 0) w.uint32(48).uint32(m.tmpfsMode);
     if (m.isExisting !== false) w.uint32(56).bool(m.isExisting);
     if (m.isCopyDisabled !== false) w.uint32(64).bool(m.isCopyDisabled);
+    if (m.content !== '') w.uint32(162).string(m.content);
+    if (m.file !== '') w.uint32(170).string(m.file);
     if (m.isShared !== false) w.uint32(320).bool(m.isShared);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -18041,6 +18145,12 @@ export const Mount: MessageCodec<Mount> = {
           break;
         case 8:
           m.isCopyDisabled = r.bool();
+          break;
+        case 20:
+          m.content = r.string();
+          break;
+        case 21:
+          m.file = r.string();
           break;
         case 40:
           m.isShared = r.bool();

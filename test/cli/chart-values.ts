@@ -87,6 +87,19 @@ test('YAML is parsed as in Helm, and errors have a location', (t) => {
   });
 });
 
+test('values that are circular, oversized or mistyped are refused with their place', (t) => {
+  const cases = {
+    'a: &a\n  b: *a': /^v:2:6: alias \*a: it is inside/,
+    [`a: &s ${'a'.repeat(100_000)}\nb: [${'*s,'.repeat(99)}]`]: /^v:2:\d+: alias \*s: .* bytes/,
+    [`a: ${'['.repeat(100_000)}`]: /^v:1:104: more than 100 levels/,
+    'a:\u00a01\nb: 2': /^v:1:3: .*no-break/,
+    '```yaml\na: 1\n```': /^v:1:1: .*remove the line/,
+    'a: 1\nb: 2\na: 3': /^v:3:1: .*unique/,
+  };
+  for (const [text, message] of Object.entries(cases))
+    t.throws(() => readChartYaml('v', text), { message });
+});
+
 const bytes = (files: Readonly<Record<string, string>>): ReadonlyMap<string, Uint8Array> =>
   new Map(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)]));
 

@@ -1,7 +1,7 @@
 /** `tsctl stack` on real hosts: a Compose file from its first deployment to its removal. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import anyTest from 'ava';
 import type { TestFn } from 'ava';
 import { registerLabCleanup, Lab } from '#test/_support/lab';
@@ -124,4 +124,60 @@ test.serial('after rm the same stack can be redeployed immediately, with its dat
   t.is(await counted('stops'), 1, 'pre_stop');
   await lab.tsctl(['stack', 'rm', '--volumes', 'shop'], { deadlineMs });
   t.notRegex(await lab.tsctl(['volume', 'ls']), /shop_data/);
+});
+
+const localFiles = {
+  'compose.yaml': `
+services:
+  app:
+    image: busybox:latest
+    user: "1000"
+    command: sh -c 'trap "exit 0" TERM; sleep 9999 & wait'
+    environment: { RUN: "\${RUN:-1}" }
+    volumes: [./data:/data, ./site:/site, ./conf:/conf:ro, ./state.json:/state.json:rw, ./data/up:/up]
+  reader:
+    image: busybox:latest
+    command: sh -c 'trap "exit 0" TERM; sleep 9999 & wait'
+    volumes: [./data:/all:ro]
+  seed:
+    image: busybox:latest
+    user: "1000"
+    command: sh -c 'echo run >> /data/runs'
+    volumes: [./data:/data]
+`,
+  'data/first': 'first\n',
+  'data/up/logo': 'logo\n',
+  'conf/app.conf': 'conf\n',
+  'site/index': 'one\n',
+  'state.json': '',
+};
+
+test.serial('long: local paths keep their data across checkouts and a reboot', async (t) => {
+  const deployFrom = async (checkout: string, changed: Readonly<Record<string, string>>) => {
+    for (const [name, text] of Object.entries({ ...localFiles, ...changed })) {
+      await mkdir(dirname(join(folder, checkout, name)), { recursive: true });
+      await writeFile(join(folder, checkout, name), text);
+    }
+    const path = join(folder, checkout, 'compose.yaml');
+    await lab.tsctl(['stack', 'deploy', '-c', path, 'local'], { deadlineMs });
+  };
+  const run = (service: string, script: string): Promise<string> =>
+    lab.tsctl(['exec', `local_${service}`, '--', 'sh', '-c', script]);
+  await deployFrom('laptop', {});
+  await run('app', 'echo mine > /data/first && echo cert > /state.json && echo photo > /up/new');
+  t.is(await run('app', 'cat /conf/app.conf; touch /conf/x 2>&- || echo no'), 'conf\nno\n');
+  t.is(await run('reader', 'cat /all/runs /all/up/logo /all/up/new'), 'run\nlogo\nphoto\n');
+  await deployFrom('ci', { 'site/index': 'two\n', 'state.json': 'old\n', 'data/up/logo': 'x\n' });
+  const read = 'cat /data/first /state.json /up/logo /site/index';
+  t.is(await run('app', read), 'mine\ncert\nlogo\ntwo\n');
+  const runs = await run('app', 'cat /data/runs');
+  const [{ host } = { host: '' }] = await lab.runningOf('local_app');
+  await lab.fault('kill', host);
+  await lab.start(host);
+  const after = await poll('the service is back', () => run('app', read), {
+    deadlineMs,
+    everyMs: 1_000,
+  });
+  t.is(after, 'mine\ncert\nlogo\ntwo\n');
+  t.is(await run('app', 'cat /data/runs'), runs, 'a service that is done stays done');
 });

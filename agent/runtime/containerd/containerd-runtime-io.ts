@@ -12,6 +12,7 @@ import type {
   ExecRequest,
   ExecResult,
   LogRecord,
+  MountFiles,
   Runtime,
   RuntimeInfo,
   VolumeContent,
@@ -20,6 +21,8 @@ import type { Registries } from '../registry-port.ts';
 import type { ImageSharing } from '../sharing-port.ts';
 import type { ContainerdImages } from '../../images/images-io.ts';
 import type { ResolvedImage } from '../../images/image-store-io.ts';
+import { copyContent } from '../../volumes/mount-content-io.ts';
+import { layersOf, locateInImage } from './image-files-io.ts';
 import { callDeadlineMs } from './connection-io.ts';
 import type { ContainerdConnection } from './connection-io.ts';
 import { ContainerObjects, terminalOf } from './container-objects-io.ts';
@@ -161,6 +164,24 @@ export class ContainerdRuntime implements Runtime {
         await this.#objects.remove(key, AbortSignal.timeout(callDeadlineMs));
       }
     });
+  }
+
+  copyContent(files: MountFiles, signal: AbortSignal): Promise<boolean> {
+    return copyContent({ ...files, owner: () => this.#ownerOf(files, signal) }, signal);
+  }
+
+  /** An image that starts as root and then changes its user has usually given the target to that user. */
+  async #ownerOf({ image: name, user, target }: MountFiles, signal: AbortSignal) {
+    const key = `volume-${process.pid}-${++this.#fillCount}`;
+    const image = await this.#findImage(name, signal);
+    const mounts = await this.#prepare(key, image, signal);
+    try {
+      const own = resolveUser(user, [], await this.#userFiles.read(image.rootSnapshot, mounts));
+      const found = own.uid === 0 ? await locateInImage(layersOf(mounts), target) : undefined;
+      return found?.stat ?? own;
+    } finally {
+      await this.#objects.remove(key, AbortSignal.timeout(callDeadlineMs));
+    }
   }
 
   async create(plan: ContainerPlan, signal: AbortSignal): Promise<void> {

@@ -46,6 +46,11 @@ export class SimulatedFiles implements HostFiles {
     return Promise.resolve(this.present.has(path));
   }
 
+  /** Simulated volumes have no files, so every file is assumed to be there. */
+  isFile(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
   removePayloads(taskId: string): Promise<void> {
     for (const key of this.payloads.keys())
       if (key.startsWith(`${taskId}/`)) this.payloads.delete(key);

@@ -11,6 +11,7 @@ import type {
   LogRecord,
   Runtime,
   RuntimeInfo,
+  MountFiles,
   VolumeContent,
 } from '../port.ts';
 import type { Programs } from '../program-port.ts';
@@ -86,6 +87,8 @@ export class SimulatedRuntime implements Runtime {
   programs?: Programs;
   /** The image that filled each volume, by path. */
   readonly filled = new Map<string, string>();
+  /** The last content of each volume, by its path. */
+  readonly copied = new Map<string, MountFiles>();
   /** While true, all calls fail with RUNTIME_UNAVAILABLE; containers keep running. */
   isDown = false;
   /** While true, exits are not reported, until `reportMissedExits` is called. */
@@ -129,6 +132,12 @@ export class SimulatedRuntime implements Runtime {
     if (!this.images.has(image))
       throw new ClusterError('IMAGE_NOT_FOUND', `image ${image} does not exist on this host`);
     if (!this.filled.has(path)) this.filled.set(path, image);
+  }
+
+  async copyContent(files: MountFiles, signal: AbortSignal): Promise<boolean> {
+    await this.#call(signal);
+    this.copied.set(files.path, files);
+    return true;
   }
 
   async create(plan: ContainerPlan, signal: AbortSignal): Promise<void> {

@@ -17,15 +17,17 @@ export const environmentOf = (env: Readonly<Record<string, string | undefined>>)
     Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   );
 
-/** Later files win over earlier ones, and `env` wins over all. */
+/** Later files win over earlier ones, and `env` wins over all. `values` collects the values in the files. */
 export function withEnvFiles(
   env: Environment,
   files: readonly EnvFileText[],
   warn: Warn,
+  values: Set<string>,
 ): Environment {
   const reader = { value: (name: string) => env.get(name), warn };
   let given: Environment = new Map();
   for (const { path, text } of files) given = parseEnvFile({ name: path, text }, reader, given);
+  for (const value of given.values()) values.add(value);
   return new Map([...given, ...env]);
 }
 

@@ -40,7 +40,9 @@ export class FileLoader {
   /** Variables from included files that secrets and configs refer to. */
   readonly sharedVariables = new Map<string, string>();
   /** Paths that were relative. */
-  readonly localPaths = new Set<string>();
+  readonly localPaths = new Map<string, string>();
+  /** The values in the files of variables. */
+  readonly fileValues = new Set<string>();
   #documentsLeft = documentsMax;
 
   constructor(files: ProjectFiles, folder: string, warn: Warn) {
@@ -142,7 +144,7 @@ export class FileLoader {
       include.envFiles.length > 0
         ? await Promise.all(include.envFiles.map((one) => this.#includedEnvFile(local(one), at)))
         : [await this.envFile(resolve(folder, '.env'))].filter((file) => file !== undefined);
-    const env = withEnvFiles(scope.env, envFiles, this.#warn);
+    const env = withEnvFiles(scope.env, envFiles, this.#warn, this.fileValues);
     const root = await this.load(paths, { folder, env, includedBy }, at);
     return importsOf(root, { folder, env }, (name, value, place) => {
       const other = scope.env.get(name) ?? this.sharedVariables.get(name) ?? value;

@@ -14,6 +14,7 @@ export interface FoundFiles {
 }
 
 export interface EnvFiles {
+  readonly fileValues: Set<string>;
   /** Undefined if there is no such file. */
   envFile(path: string): Promise<EnvFileText | undefined>;
   requiredEnvFile(path: string): Promise<EnvFileText>;
@@ -41,7 +42,7 @@ export async function findFiles(
       names.length > 0
         ? await Promise.all(names.map((name) => files.requiredEnvFile(absolute(name))))
         : [await files.envFile(join(folder, '.env'))].filter((file) => file !== undefined);
-    return withEnvFiles(env, found, warn);
+    return withEnvFiles(env, found, warn, files.fileValues);
   };
   if (request.files.length > 0) {
     const paths = request.files.map(absolute);

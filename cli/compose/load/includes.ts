@@ -47,7 +47,8 @@ function includeOf(node: ComposeNode, attribute: string): Include {
   return { paths, folder, envFiles: textsOf('env_file'), at: node.at };
 }
 
-const sections = ['services', 'networks', 'volumes', 'secrets', 'configs', 'models'];
+/** Unknown attributes are imported, so that they are reported. */
+const isImported = (name: string): boolean => name !== 'name' && !name.startsWith('x-');
 
 export interface IncludedScope {
   /** Absolute. */
@@ -65,7 +66,7 @@ export function importsOf(
   share: (name: string, value: string, at: Place) => void,
 ): MapNode {
   const imported = mapNode(
-    new Map([...root.entries].filter(([name]) => sections.includes(name))),
+    new Map([...root.entries].filter(([name]) => isImported(name))),
     root.at,
   );
   const withValues: Change = (node) => valuesFrom(env, node);

@@ -1,5 +1,7 @@
 /** Reads Compose files into one tree. */
 import { UsageError } from '../../cli.ts';
+import type { ComposeNode } from '../node.ts';
+import { problemAt } from '../problem.ts';
 import { folderNameOf, projectNameOf } from './environment.ts';
 import type { Environment, Warn } from './environment.ts';
 import { withoutRepeats } from './distinct.ts';
@@ -15,7 +17,14 @@ export type { ProjectFiles } from './project-files.ts';
 export type { LoadRequest, LoadedProject } from './request.ts';
 
 /** Services that extend others can multiply the values of small files. */
-const valuesMax = 500_000;
+const sizeLimits: readonly (readonly [
+  unit: string,
+  max: number,
+  weigh: (node: ComposeNode) => number,
+])[] = [
+  ['values', 500_000, () => 1],
+  ['bytes', 16 << 20, (node) => textOf(node)?.length ?? 0],
+];
 
 /** Rejects with a usage error that names file, line, column and attribute. */
 export async function loadProject(
@@ -39,16 +48,20 @@ export async function loadProject(
   const root = await loader.load(paths, { folder, env: named, includedBy: [] });
   if (root.entries.size === 0)
     throw new UsageError(`${loader.nameOf(paths[0] ?? '-')}: the file is empty`);
-  if (sizeOf(root) > valuesMax)
-    throw new UsageError(
-      `${loader.nameOf(paths[0] ?? '-')}: more than ${valuesMax} values after resolving extends and include`,
-    );
+  for (const [unit, max, weigh] of sizeLimits)
+    if (sizeOf(root, weigh) > max)
+      throw problemAt(
+        (root.entries.get('services') ?? root).at,
+        '',
+        `more than ${max} ${unit} after resolving extends and include`,
+      );
   return {
     name,
     folder,
     root: withActiveServices(withoutRepeats(root), activeProfiles(request.profiles, named)),
     env: new Map([...loader.sharedVariables, ...named]),
     localPaths: loader.localPaths,
+    fileValues: loader.fileValues,
     warnings,
   };
 }

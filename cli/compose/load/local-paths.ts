@@ -1,5 +1,5 @@
 /** Makes a file's paths absolute. Paths in an included or extended file are relative to that file's folder. */
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { ComposeNode, ScalarNode } from '../node.ts';
 import { parsedAt } from '../problem.ts';
 import { parseVolume } from '../syntax/volumes.ts';
@@ -12,8 +12,8 @@ export interface PathBase {
   readonly folder: string;
   /** What `~` stands for. */
   readonly home: string | undefined;
-  /** Collects the paths that depend on `folder` or `home`, which refer to the user's machine. */
-  readonly localPaths?: Set<string>;
+  /** Collects the paths that depend on `folder` or `home`; see `LoadedProject`. */
+  readonly localPaths?: Map<string, string>;
 }
 
 type ChangeText = (text: string) => string;
@@ -23,8 +23,24 @@ export function absolutePath(path: string, { folder, home, localPaths }: PathBas
   if (/^(?:\/|\\|[a-zA-Z]:[\\/])/.test(path)) return path.startsWith('/') ? resolve(path) : path;
   const isUnderHome = /^~(?=\/|$)/.test(path) && home !== undefined;
   const found = isUnderHome ? join(home, path.slice(1)) : resolve(folder, path);
-  localPaths?.add(found);
+  if (isUnderHome) localPaths?.set(found, `~${resolve('/', `.${path.slice(1)}`)}`);
+  else if (localPaths?.has(found) === false) localPaths.set(found, '');
   return found;
+}
+
+/** A local path without the parts that differ between checkouts. `folder`: the project's. */
+export function projectPath(
+  path: string,
+  folder: string,
+  localPaths: ReadonlyMap<string, string>,
+): string {
+  const written = localPaths.get(path);
+  if (written === undefined && path !== '/' && !localPaths.has(`${path}/`))
+    return `${projectPath(dirname(path), folder, localPaths).replace(/\/$/, '')}/${basename(path)}`;
+  const within = relative(folder, path);
+  return (
+    written || localPaths.get(`${path}/`) || (/^\.\.(?:\/|$)/.test(within) ? within : `./${within}`)
+  );
 }
 
 /** URLs, images and other services, which builders fetch themselves. */
@@ -104,7 +120,8 @@ const shortVolume =
     // A colon in the folder name would be read as a separator in the short syntax.
     const { target, readOnly, propagation, selinux } = form;
     const bind = { propagation, selinux };
-    return attributes({ type: 'bind', source, target, read_only: readOnly, bind }, node.at);
+    const access = readOnly || (form.isWritable ? false : undefined);
+    return attributes({ type: 'bind', source, target, read_only: access, bind }, node.at);
   };
 
 type Value = string | boolean | undefined | { readonly [name: string]: Value };

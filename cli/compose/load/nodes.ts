@@ -51,14 +51,14 @@ export function itemsOf(node: ComposeNode | undefined): readonly ComposeNode[] {
 export const kindName = (node: ComposeNode): string =>
   node.kind === 'list' ? 'a list' : node.kind === 'map' ? 'a map' : 'a single value';
 
-/** The number of values in a tree. Shared subtrees are traversed only once. */
-export function sizeOf(root: ComposeNode): number {
+/** The sum of `weigh` over a tree. Shared subtrees are traversed only once. */
+export function sizeOf(root: ComposeNode, weigh: (node: ComposeNode) => number): number {
   const known = new Map<ComposeNode, number>();
   const count = (node: ComposeNode): number => {
-    if (node.kind === 'scalar') return 1;
-    const before = known.get(node);
-    if (before !== undefined) return before;
-    let size = 1;
+    let size = known.get(node);
+    if (size !== undefined) return size;
+    size = weigh(node);
+    if (node.kind === 'scalar') return size;
     for (const value of node.kind === 'list' ? node.items : node.entries.values())
       size += count(value);
     known.set(node, size);

@@ -33,7 +33,9 @@ export interface LoadedProject {
   readonly root: MapNode;
   /** The caller's environment, overriding `.env`. */
   readonly env: ReadonlyMap<string, string>;
-  /** Absolute forms of the relative paths, which refer to the user's machine. */
-  readonly localPaths: ReadonlySet<string>;
+  /** Absolute forms of the relative paths, which refer to the user's machine. Values: `~/PATH` if written so, else empty. */
+  readonly localPaths: ReadonlyMap<string, string>;
+  /** The values in `.env` and the files that replace it. */
+  readonly fileValues: ReadonlySet<string>;
   readonly warnings: readonly ComposeWarning[];
 }

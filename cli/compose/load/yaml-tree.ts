@@ -1,11 +1,12 @@
 /** Turns the text of a YAML file into trees, one per document. Anchors and merge keys (`<<`) are resolved. */
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml';
 import type { Node, Pair, Scalar } from 'yaml';
+import { exceededExpansion, exceededLimit, positionIn } from '../../flags/parse/yaml-limits.ts';
+import type { Excess } from '../../flags/parse/yaml-limits.ts';
 import { findYamlMistake } from '../../flags/parse/yaml-mistakes.ts';
 import { problemAt } from '../problem.ts';
 import type { ComposeNode, MapNode, Place } from '../node.ts';
 import { plainValue } from './scalars.ts';
-import { exceededLimit } from './yaml-limits.ts';
 
 /** Attribute names from the root, as in ["services", "web", "ports"]. */
 export type Path = readonly string[];
@@ -16,30 +17,12 @@ export interface YamlDocument {
   readonly cleared: readonly Path[];
 }
 
-/** Values per file after alias expansion: without a limit, a short file could exhaust memory. */
-const valuesMax = 100_000;
-const depthMax = 100;
-
 interface Built {
   /** Undefined for `!reset`. */
   readonly node: ComposeNode | undefined;
   /** Relative to the node. */
   readonly cleared: readonly Path[];
-  readonly size: Size;
 }
-
-/** With aliases expanded. */
-interface Size {
-  readonly values: number;
-  readonly levels: number;
-}
-
-const single: Size = { values: 1, levels: 1 };
-
-const around = (parts: readonly Built[]): Size => ({
-  values: parts.reduce((sum, { size }) => sum + size.values, 1),
-  levels: parts.reduce((most, { size }) => Math.max(most, size.levels), 0) + 1,
-});
 
 export function parseDocuments(
   file: string,
@@ -51,15 +34,15 @@ export function parseDocuments(
     const { line, col } = lines.linePos(offset);
     return { file, line, column: col };
   };
-  const excess = exceededLimit(text);
-  if (excess !== undefined) {
-    const before = text.slice(0, excess.offset).split('\n');
-    const column = (before.at(-1)?.length ?? 0) + 1;
-    throw problemAt({ file, line: before.length, column }, '', excess.cause);
-  }
+  const refuse = (excess: Excess | undefined): void => {
+    if (excess !== undefined)
+      throw problemAt({ file, ...positionIn(text, excess.offset) }, '', excess.cause);
+  };
+  refuse(exceededLimit(text));
   // The failsafe schema leaves scalars as strings. The library's unique key check takes quadratic time.
   const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false } as const;
   const documents = parseAllDocuments(text, { ...options, uniqueKeys: false, logLevel: 'silent' });
+  refuse(exceededExpansion(documents));
   return documents.flatMap((document) => {
     const { errors, contents } = document;
     const [error] = errors;
@@ -68,7 +51,7 @@ export function parseDocuments(
       throw problemAt(placeOf(offset), '', `not valid YAML: ${message}`);
     }
     if (contents === null || (isScalar(contents) && contents.source === '')) return [];
-    const { node, cleared } = new TreeBuilder(placeOf, warn).build(contents, 0, undefined);
+    const { node, cleared } = new TreeBuilder(placeOf, warn).build(contents, undefined);
     if (node?.kind !== 'map')
       throw problemAt(
         placeOf(contents.range?.[0] ?? 0),
@@ -90,7 +73,7 @@ class TreeBuilder {
   }
 
   /** `key` is the location of the value's key, if it has one. */
-  build(given: unknown, depth: number, key: Place | undefined): Built {
+  build(given: unknown, key: Place | undefined): Built {
     const node = given as Node | null;
     const start =
       node?.range === undefined || node.range === null ? key : this.#placeOf(node.range[0]);
@@ -98,16 +81,7 @@ class TreeBuilder {
     const at = key !== undefined && start?.line !== key.line ? key : start;
     if (at === undefined) throw new Error('YAML node has no source location');
     if (isAlias(node)) return this.#aliased(node.source, at);
-    const tooDeep = (): Error => problemAt(at, '', `more than ${depthMax} levels of nesting`);
-    if (depth > depthMax) throw tooDeep();
-    const built = this.#content(node, depth, at);
-    if (built.size.levels > depthMax) throw tooDeep();
-    if (built.size.values > valuesMax)
-      throw problemAt(
-        at,
-        '',
-        `more than ${valuesMax} values: split the file, or use fewer aliases`,
-      );
+    const built = this.#content(node, at);
     const anchor = isScalar(node) || isMap(node) || isSeq(node) ? node.anchor : undefined;
     const tagged = this.#tagged(node?.tag, built);
     if (anchor !== undefined) this.#anchors.set(anchor, tagged);
@@ -122,32 +96,31 @@ class TreeBuilder {
   }
 
   #tagged(tag: string | undefined, built: Built): Built {
-    if (tag === '!reset') return { node: undefined, cleared: [[]], size: single };
+    if (tag === '!reset') return { node: undefined, cleared: [[]] };
     return tag === '!override' ? { ...built, cleared: [[]] } : built;
   }
 
-  #content(node: Node | null, depth: number, at: Place): Built {
-    if (isMap(node)) return this.#map(node.items, depth, at);
-    if (isSeq(node)) return this.#list(node.items, depth, at);
+  #content(node: Node | null, at: Place): Built {
+    if (isMap(node)) return this.#map(node.items, at);
+    if (isSeq(node)) return this.#list(node.items, at);
     const text = isScalar(node) ? textOf(node) : '';
     const isPlain = !isScalar(node) || node.type === 'PLAIN';
     const value = isPlain && node?.tag !== 'tag:yaml.org,2002:str' ? plainValue(text) : text;
-    return { node: { kind: 'scalar', value, text, at }, cleared: [], size: single };
+    return { node: { kind: 'scalar', value, text, at }, cleared: [] };
   }
 
-  #list(items: readonly unknown[], depth: number, at: Place): Built {
-    const parts = items.map((item) => this.build(item, depth + 1, undefined));
+  #list(items: readonly unknown[], at: Place): Built {
+    const parts = items.map((item) => this.build(item, undefined));
     if (parts.some(({ cleared }) => cleared.some((path) => path.length === 0)))
       this.#warn('!reset and !override have no effect on list items: tag the whole list', at);
     const nodes = parts.flatMap(({ node }) => (node === undefined ? [] : [node]));
-    return { node: { kind: 'list', items: nodes, at }, cleared: [], size: around(parts) };
+    return { node: { kind: 'list', items: nodes, at }, cleared: [] };
   }
 
-  #map(pairs: readonly Pair[], depth: number, at: Place): Built {
+  #map(pairs: readonly Pair[], at: Place): Built {
     const entries = new Map<string, ComposeNode>();
     const places = new Map<string, Place>();
-    const parts: Built[] = [];
-    const merged: Pick<Built, 'node' | 'cleared'>[] = [];
+    const merged: Built[] = [];
     const cleared: Path[] = [];
     for (const { key, value } of pairs) {
       const start = this.#placeOf((key as Node | null)?.range?.[0] ?? 0);
@@ -161,8 +134,7 @@ class TreeBuilder {
           `duplicate key '${name}', already defined at line ${first.line}: remove one`,
         );
       places.set(name, start);
-      const built = this.build(value, depth + 1, start);
-      parts.push(built);
+      const built = this.build(value, start);
       if (name === '<<' && key.type === 'PLAIN') {
         merged.push(...mapsOf(built, start));
         continue;
@@ -176,12 +148,12 @@ class TreeBuilder {
       for (const [name, value] of node.entries)
         if (!places.has(name) && !entries.has(name)) entries.set(name, value);
     }
-    return { node: { kind: 'map', entries, at }, cleared, size: around(parts) };
+    return { node: { kind: 'map', entries, at }, cleared };
   }
 }
 
 /** What `<<` merges: a map, or a list of maps where the first takes precedence. */
-function mapsOf(built: Built, at: Place): readonly Pick<Built, 'node' | 'cleared'>[] {
+function mapsOf(built: Built, at: Place): readonly Built[] {
   const { node } = built;
   if (node?.kind === 'map') return [built];
   if (node?.kind === 'list' && node.items.every(({ kind }) => kind === 'map'))

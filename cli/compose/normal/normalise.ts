@@ -16,8 +16,9 @@ import type { FileReader } from './service-files.ts';
 
 export async function normalise(
   { name, folder, root, env }: LoadedProject,
-  { files, warn }: Pick<FileReader, 'files' | 'warn'>,
+  reader: Omit<FileReader, 'env'>,
 ): Promise<ComposeProject> {
+  const { warn } = reader;
   const errors: UsageError[] = [];
   const note = (error: unknown): void => {
     if (!(error instanceof UsageError)) throw error;
@@ -28,7 +29,7 @@ export async function normalise(
   const services: [string, ComposeService][] = [];
   for (const [key, service] of Object.entries(draft.services)) {
     const refuseFile: typeof refuse = (path, cause) => refuse(['services', key, ...path], cause);
-    const whole = await withFiles(service, { files, env, warn }, refuseFile).catch(note);
+    const whole = await withFiles(service, { ...reader, env }, refuseFile).catch(note);
     services.push([key, whole ?? service]);
   }
   const networks = sortedRecord<ComposeNetwork>([

@@ -15,6 +15,8 @@ export interface FileReader {
   /** The project's variables. */
   readonly env: ReadonlyMap<string, string>;
   readonly warn: (message: string, at: Place) => void;
+  /** Collects the values in `env_file`. */
+  readonly fileValues: Set<string>;
 }
 
 /** The service's own values take precedence over files, and later files over earlier ones. */
@@ -32,6 +34,7 @@ export async function withFiles(
     reader.env.get(name) ?? environment[name] ?? undefined;
   const refuseEnvFile = refuseIn('env_file', "; if it is optional, add 'required: false'");
   const variables = await valuesOf(envFiles, known, reader, refuseEnvFile);
+  for (const value of variables.values()) reader.fileValues.add(value);
   const fileLabels = await valuesOf(
     labelFiles.map((path) => ({ path })),
     () => undefined,

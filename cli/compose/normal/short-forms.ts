@@ -21,6 +21,7 @@ import { eitherForm, isNull, mapped, required, structure, withDefault } from './
 import type { Form, Spot } from './form.ts';
 import {
   bytes,
+  choice,
   defaultTrueFlag,
   flag,
   mode,
@@ -101,7 +102,7 @@ const longMount = structure<ComposeMount>({
   type: required(oneOf('bind', 'volume', 'tmpfs', 'image', 'npipe', 'cluster')),
   source: text,
   target: required(text),
-  read_only: flag,
+  read_only: choice,
   consistency: text,
   bind: structure({
     selinux: oneOf('z', 'Z'),
@@ -121,8 +122,17 @@ const longMount = structure<ComposeMount>({
 });
 
 const shortMount = short<ComposeMount>((given, spot, node) => {
-  const { type, source, target, readOnly, noCopy, propagation, selinux, unknownOptions } =
-    parseVolume(given);
+  const {
+    type,
+    source,
+    target,
+    readOnly,
+    isWritable,
+    noCopy,
+    propagation,
+    selinux,
+    unknownOptions,
+  } = parseVolume(given);
   if (unknownOptions.length > 0)
     spot.warn(node, `unknown options are ignored: ${unknownOptions.join(', ')}`);
   const bind = {
@@ -133,7 +143,7 @@ const shortMount = short<ComposeMount>((given, spot, node) => {
     type,
     ...(source === undefined ? {} : { source }),
     target,
-    ...(readOnly ? { read_only: true } : {}),
+    ...(readOnly || isWritable ? { read_only: readOnly } : {}),
     ...(type === 'bind' || Object.keys(bind).length > 0 ? { bind } : {}),
     ...(type === 'volume' ? { volume: noCopy ? { nocopy: true } : {} } : {}),
   };
@@ -145,7 +155,9 @@ export const mount = mapped(
     const target = posix.normalize(value.target).replace(/(?<=.)\/$/, '');
     if (value.type === 'bind' && value.source === undefined)
       throw spot.problem(node, "'source' is missing");
-    return { ...value, target };
+    // For a file on the user's machine, 'rw' means more than the default.
+    const { read_only: isReadOnly, ...rest } = value;
+    return { ...(isReadOnly === true || value.type === 'bind' ? value : rest), target };
   },
 );
 

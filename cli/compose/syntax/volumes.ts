@@ -7,6 +7,8 @@ export interface VolumeForm {
   readonly source: string | undefined;
   readonly target: string;
   readonly readOnly: boolean;
+  /** Whether it says `rw`. */
+  readonly isWritable: boolean;
   readonly noCopy: boolean;
   readonly propagation: string | undefined;
   readonly selinux: 'z' | 'Z' | undefined;
@@ -57,6 +59,7 @@ function optionsOf(text: string): Omit<VolumeForm, 'type' | 'source' | 'target'>
   const known = ['ro', 'rw', 'nocopy', 'z', 'Z', ...propagations];
   return {
     readOnly: options.includes('ro'),
+    isWritable: options.includes('rw'),
     noCopy: options.includes('nocopy'),
     propagation: options.findLast((option) => propagations.includes(option)),
     selinux: options.findLast((option) => option === 'z' || option === 'Z'),

@@ -6,19 +6,17 @@ import { LineCounter, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 
 import type { Document, Node } from 'yaml';
 import { UsageError } from '../../cli.ts';
 import { nearest } from '../../suggest.ts';
+import { exceededExpansion, exceededLimit, positionIn } from './yaml-limits.ts';
+import type { Excess } from './yaml-limits.ts';
 import { findYamlMistake } from './yaml-mistakes.ts';
 
 /** Errors list the known fields only if there are at most this many. */
 const namesMax = 12;
 
-/** Guards against aliases that expand a short file to a huge one. */
-const valuesMax = 100_000;
-
 interface File {
   readonly name: string;
   readonly lines: LineCounter;
   readonly document: Document;
-  valuesLeft: number;
 }
 
 /** A value in a file and its location: "web.yaml:3:7". */
@@ -29,10 +27,17 @@ export interface LocatedText {
 
 /** Parses a file that must contain exactly one document. */
 export function parseYaml(name: string, text: string): YamlValue {
+  const refuse = (excess: Excess | undefined): void => {
+    if (excess === undefined) return;
+    const { line, column } = positionIn(text, excess.offset);
+    throw new UsageError(`${name}:${line}:${column}: ${excess.cause}`);
+  };
+  refuse(exceededLimit(text));
   const lines = new LineCounter();
   const options = { lineCounter: lines, prettyErrors: false, stringKeys: true } as const;
   // In the failsafe schema, all scalars are strings.
   const documents = parseAllDocuments(text, { ...options, schema: 'failsafe' });
+  refuse(exceededExpansion(documents));
   const locationOf = (offset: number): string => {
     const { line, col } = lines.linePos(offset);
     return `${name}:${line}:${col}`;
@@ -49,7 +54,7 @@ export function parseYaml(name: string, text: string): YamlValue {
     throw new UsageError(
       `${locationOf(second.contents?.range?.[0] ?? 0)}: the file has more than one document: split it`,
     );
-  return new YamlValue({ name, lines, document, valuesLeft: valuesMax }, '', document.contents);
+  return new YamlValue({ name, lines, document }, '', document.contents);
 }
 
 const isNothing = (node: unknown): boolean =>
@@ -72,7 +77,6 @@ export class YamlValue {
     this.#offset = (node as Node | null)?.range?.[0] ?? offset;
     const found = isAlias(node) ? node.resolve(file.document) : node;
     this.#node = (found ?? null) as Node | null;
-    if (--file.valuesLeft < 0) throw this.fail(`more than ${valuesMax} values`);
   }
 
   get location(): string {

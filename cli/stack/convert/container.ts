@@ -62,7 +62,7 @@ function programOf({
 /** The main container of a service. */
 export function containerOf(context: ServiceContext): ContainerSpec {
   const { key, service } = context;
-  const { mounts, configs } = mountsOf(context);
+  const { mounts, configs, secrets } = mountsOf(context);
   const signal = service.stop_signal?.toUpperCase() ?? '';
   return ContainerSpec.create({
     name: 'main',
@@ -91,7 +91,7 @@ export function containerOf(context: ServiceContext): ContainerSpec {
     security: securityOf(context),
     isPrivileged: service.privileged === true,
     devices: devicesOf(context),
-    secrets: referencesOf(context, 'secrets'),
+    secrets: [...referencesOf(context, 'secrets'), ...secrets],
     configs: [...referencesOf(context, 'configs'), ...configs],
     health: healthOf(context),
     ...hooksOf(context),

@@ -1,7 +1,9 @@
 /** Whether a service is long-running or a job, its replica count, and how it is restarted and updated. */
 import { FailureAction, GlobalJobMode, GlobalMode, JobConfig, ReplicatedJobMode } from '#proto';
 import { ReplicatedMode, RestartCondition, RestartPolicy, UpdateConfig, UpdateOrder } from '#proto';
+import { TaskSpec } from '#proto';
 import type { ServiceSpec } from '#proto';
+import { normaliseSpec } from '#validation';
 import { parseInteger } from '../../flags/parse/integer.ts';
 import type { ComposeService, ComposeUpdateConfig } from '../../compose/model.ts';
 import { refused } from './context.ts';
@@ -104,6 +106,34 @@ export function restartOf(context: ServiceContext): RestartPolicy | undefined {
     });
   if (condition === RestartCondition.ANY || isOneShot(context)) return undefined;
   return RestartPolicy.create({ condition, attemptsMax: attemptsOf(context) ?? 0 });
+}
+
+/**
+ * Under docker compose, a service with neither `restart` nor `deploy` is done when it exits with 0. After a failure, a
+ * reboot or the loss of its node it is still restarted.
+ */
+export function withImpliedRestart(context: ServiceContext, spec: ServiceSpec): ServiceSpec {
+  const { restart, deploy, build } = context.service;
+  const { task, mode, name } = spec;
+  const isImplied = restart === undefined && deploy === undefined && mode?.kind === 'replicated';
+  if (!isImplied || task === undefined || task.restart !== undefined) return spec;
+  // Earlier releases always restarted it. A new policy replaces its tasks, so that waits until they change anyway.
+  const before = context.deployed?.restarted.find((one) => one.name === name);
+  const bytesOf = (one: ServiceSpec): Uint8Array => {
+    const given = normaliseSpec(one).task ?? task;
+    // A dry run does not know the digests of the images that it would build.
+    const bare = (list: TaskSpec['containers']): TaskSpec['containers'] =>
+      build === undefined ? list : list.map((container) => ({ ...container, image: '' }));
+    const { containers, initContainers } = given;
+    return TaskSpec.encode({
+      ...given,
+      containers: bare(containers),
+      initContainers: bare(initContainers),
+    });
+  };
+  if (before !== undefined && Buffer.compare(bytesOf(before), bytesOf(spec)) === 0) return spec;
+  const policy = RestartPolicy.create({ condition: RestartCondition.ON_FAILURE });
+  return { ...spec, task: { ...task, restart: policy } };
 }
 
 const actions: Readonly<Record<string, FailureAction>> = {

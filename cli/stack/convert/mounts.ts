@@ -1,8 +1,10 @@
 import { Mount, MountKind } from '#proto';
+import type { ContainerSpec } from '#proto';
 import { parseBytes } from '../../flags/parse/bytes.ts';
 import { parseFields } from '../../flags/parse/key-value.ts';
 import type { ComposeMount } from '../../compose/model.ts';
 import { changeAll } from '../../compose/problem.ts';
+import { borrowedMounts } from './bind-volumes.ts';
 import { boundOf } from './binds.ts';
 import type { Bound } from './binds.ts';
 import { refused } from './context.ts';
@@ -86,7 +88,7 @@ function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Boun
 function withSharing(context: ServiceContext, at: string, mount: ComposeMount): Bound {
   const bound = mountOf(context, at, mount);
   if (!isSharedMount(context, at, mount)) return bound;
-  return { ...bound, mounts: bound.mounts.map((one) => ({ ...one, isShared: true })) };
+  return { ...bound, mounts: (bound.mounts ?? []).map((one) => ({ ...one, isShared: true })) };
 }
 
 /** "/run", "/run:size=64m,mode=1777". */
@@ -105,34 +107,29 @@ function shortTmpfs({ key, warnings }: ServiceContext, text: string, index: numb
   );
 }
 
-/** Mounts from the services in `volumes_from` ("db", "db:ro"). Copying the mounts shares their volumes. */
-function borrowed(context: ServiceContext): readonly ComposeMount[] {
-  return (context.service.volumes_from ?? []).flatMap((text) => {
-    const [key = '', mode] = text.split(':');
-    const other = context.project.services[key];
-    if (other === undefined)
-      throw refused(context, `volumes_from: '${text}' is not a service in this file`);
-    const mounts = other.volumes ?? [];
-    return mode === 'ro' ? mounts.map((mount) => ({ ...mount, read_only: true })) : mounts;
-  });
-}
-
-/** Mounts, and the configs that bind-mounted files become. */
-export function mountsOf(context: ServiceContext): Bound {
-  const { volumes = [], tmpfs: short = [], shm_size: shm } = context.service;
-  const targets = new Set(volumes.map(({ target }) => target));
-  const others = borrowed(context).filter(({ target }) => !targets.has(target));
-  const bound = [
-    ...changeAll(volumes, (mount, at) => withSharing(context, `volumes[${at}]`, mount)),
-    ...others.map((mount) => withSharing(context, 'volumes_from', mount)),
-  ];
+/** Mounts, and the configs and secrets that local files become. */
+export function mountsOf(
+  context: ServiceContext,
+): Pick<ContainerSpec, 'mounts' | 'configs' | 'secrets'> {
+  const { project, service } = context;
+  const { volumes = [], volumes_from: lenders = [], tmpfs: short = [], shm_size: shm } = service;
+  const unknown = lenders.find((text) => project.services[text.split(':')[0] ?? ''] === undefined);
+  if (unknown !== undefined)
+    throw refused(context, `volumes_from: '${unknown}' is not a service in this file`);
   const sharedMemory = shm === undefined ? [] : [tmpfs('/dev/shm', Number(shm), 0o1777)];
+  const bound: Bound[] = [
+    ...changeAll(volumes, (mount, at) => withSharing(context, `volumes[${at}]`, mount)),
+    ...borrowedMounts(project, service).map((mount) => withSharing(context, 'volumes_from', mount)),
+    { mounts: [...short.map((text, at) => shortTmpfs(context, text, at)), ...sharedMemory] },
+  ];
+  const targetsOf = ({ mounts = [], configs = [] }: Bound): readonly string[] =>
+    [...mounts, ...configs].map(({ target }) => target);
+  for (const inner of bound.flatMap((one) => one.inner ?? []))
+    if (!bound.flatMap(targetsOf).includes(targetsOf(inner)[0] ?? '')) bound.push(inner);
+  const secrets = bound.flatMap((one) => one.secrets ?? []);
   return {
-    mounts: [
-      ...bound.flatMap(({ mounts }) => mounts),
-      ...short.map((text, at) => shortTmpfs(context, text, at)),
-      ...sharedMemory,
-    ],
-    configs: bound.flatMap(({ configs }) => configs),
+    mounts: bound.flatMap((one) => one.mounts ?? []),
+    configs: bound.flatMap((one) => one.configs ?? []),
+    secrets: [...new Map(secrets.map((one) => [one.target, one])).values()],
   };
 }

@@ -4,7 +4,7 @@ import { serviceName, stackLabels } from './context.ts';
 import type { ServiceContext } from './context.ts';
 import { dependenciesOf } from './dependencies.ts';
 import { withExtension } from './extension.ts';
-import { jobOf, modeOf, restartOf, updateOf } from './mode.ts';
+import { jobOf, modeOf, restartOf, updateOf, withImpliedRestart } from './mode.ts';
 import { attachmentsOf, dnsOf, hostsOf } from './networks.ts';
 import { placementOf } from './placement.ts';
 import { endpointOf } from './ports.ts';
@@ -40,5 +40,5 @@ export function serviceOf(context: ServiceContext): ServiceSpec {
     endpoint: endpointOf(context),
     dependsOn: dependenciesOf(context),
   });
-  return withExtension(context, spec);
+  return withImpliedRestart(context, withExtension(context, spec));
 }

@@ -2,6 +2,7 @@
 import { StackSpec } from '#proto';
 import type { ComposeProject } from '../../compose/model.ts';
 import { changeAll } from '../../compose/problem.ts';
+import { bindVolumesOf } from './bind-volumes.ts';
 import { stackLabels } from './context.ts';
 import type { Context, Sources } from './context.ts';
 import { configsOf, secretsOf } from './files.ts';
@@ -23,24 +24,34 @@ export function neededPaths(
   const files = [...Object.values(secrets), ...Object.values(configs)].flatMap(({ file }) =>
     file === undefined ? [] : [file],
   );
-  const binds = Object.values(services).flatMap(({ volumes = [] }) =>
+  return [...new Set([...files, ...boundPaths({ services }, isLocal)])];
+}
+
+/** Absolute paths on the user's machine that services mount. */
+export const boundPaths = (
+  { services }: Pick<ComposeProject, 'services'>,
+  isLocal: Sources['isLocal'],
+): readonly string[] =>
+  Object.values(services).flatMap(({ volumes = [] }) =>
     volumes.flatMap(({ type, source = '' }) =>
       type === 'bind' && isLocal(source) ? [source] : [],
     ),
   );
-  return [...new Set([...files, ...binds])];
-}
 
 export function stackSpecOf(given: ComposeProject, sources: Sources): ConvertedStack {
   const project = withNamedNetworks(given);
-  const context: Context = {
+  const start: Context = {
     ...sources,
     project,
     configs: new Map(),
+    secrets: new Map(),
     volumes: new Map(),
+    configPaths: new Map(),
+    binds: new Map(),
     warnings: new Set(),
   };
   checkGuests(project);
+  const context = { ...start, binds: bindVolumesOf(start) };
   const own = Object.entries(project.services).filter(
     ([, service]) => hostKeyOf(service) === undefined,
   );
@@ -50,7 +61,7 @@ export function stackSpecOf(given: ComposeProject, sources: Sources): ConvertedS
     }),
     () => ({ networks: networksOf(context) }),
     () => ({ volumes: [...volumesOf(context), ...context.volumes.values()] }),
-    () => ({ secrets: secretsOf(context) }),
+    () => ({ secrets: [...secretsOf(context), ...context.secrets.values()] }),
     () => ({ configs: [...configsOf(context), ...context.configs.values()] }),
   ];
   const parts = changeAll(steps, (step) => step());

@@ -10,6 +10,12 @@ import type { Context } from './context.ts';
 /** As in `db-{{.Task.Slot}}`: each task creates its own volume. */
 const isTemplate = ({ name }: ComposeVolume): boolean => name.includes('{{');
 
+/** Files often leave all options to variables: if none is set, it is an ordinary volume. */
+const optionsOf = (volume: ComposeVolume | undefined): Readonly<Record<string, string>> => {
+  const options = volume?.driver_opts ?? {};
+  return Object.values(options).every((value) => value === '') ? {} : options;
+};
+
 /** Template fields that are known only once the task is assigned to a node. */
 const nodeNames = /\.(?:Node\.|Task\.(?:ID|Name)\b)/;
 
@@ -17,7 +23,7 @@ const nodeNames = /\.(?:Node\.|Task\.(?:ID|Name)\b)/;
 export function isLocalVolume(project: ComposeProject, key: string): boolean {
   const volume = project.volumes?.[key];
   if (volume !== undefined && isTemplate(volume) && nodeNames.test(volume.name)) return true;
-  const { driver_opts: options = {} } = volume ?? {};
+  const options = optionsOf(volume);
   return (
     Object.keys(options).length === 0 &&
     Object.values(project.services).some(
@@ -29,7 +35,12 @@ export function isLocalVolume(project: ComposeProject, key: string): boolean {
 }
 
 function volumeOf(context: Context, key: string, volume: ComposeVolume): VolumeSpec {
-  const { driver = 'local', driver_opts: options = {} } = volume;
+  const { driver = 'local' } = volume;
+  const options = optionsOf(volume);
+  if (context.isLocal(options['device'] ?? ''))
+    context.warnings.add(
+      `volumes.${key}.driver_opts.device: ${options['device'] ?? ''} is looked up on the nodes, and differs between checkouts: use an absolute path that the nodes have, or remove driver_opts`,
+    );
   // Never substitute different storage for what the file asks for.
   if (driver !== 'local' && driver !== 'default')
     throw new UsageError(
@@ -62,7 +73,7 @@ function warnOfBackups({ project, warnings }: Context): void {
 
 /** Tasks create these volumes from the name alone. */
 function checkTemplate({ warnings }: Context, key: string, volume: ComposeVolume): void {
-  if (Object.keys(volume.driver_opts ?? {}).length > 0)
+  if (Object.keys(optionsOf(volume)).length > 0)
     throw new UsageError(
       `volumes.${key}.driver_opts: not supported with a template in the name: declare a volume for each replica`,
     );

@@ -1,5 +1,5 @@
 /** YAML as Helm reads and writes it. */
-import { isScalar, parseAllDocuments, stringify, visit } from 'yaml';
+import { YAMLParseError, isScalar, parseAllDocuments, stringify, visit } from 'yaml';
 import type { Document, ScalarTag } from 'yaml';
 
 /** `enabled: no` is false. */
@@ -34,12 +34,24 @@ export function parseYaml(text: string): readonly Document[] {
   const documents = parseAllDocuments(text, {
     merge: true,
     customTags: (tags) => [words, octal, grouped, ...tags],
-    uniqueKeys: (a, b) =>
-      isScalar(a) && isScalar(b) ? a.value === b.value && a.source === b.source : a === b,
+    // The library's check takes quadratic time.
+    uniqueKeys: false,
   });
-  // A key such as `y` or `on` is a name.
   for (const document of documents)
     visit(document, {
+      Map: (_, { items }) => {
+        const names = new Set<string>();
+        for (const { key } of items) {
+          if (!isScalar(key) || typeof key.value === 'symbol') continue;
+          const [name, at] = [`${typeof key.value} ${key.source ?? ''}`, key.range?.[0] ?? 0];
+          if (names.has(name))
+            document.errors.push(
+              new YAMLParseError([at, at], 'DUPLICATE_KEY', 'Map keys must be unique'),
+            );
+          names.add(name);
+        }
+      },
+      // A key such as `y` or `on` is a name.
       Pair: (_, { key }) => {
         if (isScalar(key) && typeof key.value === 'boolean' && words.test?.test(key.source ?? ''))
           key.value = key.source;

@@ -11,7 +11,7 @@ import { ListNodesResponse, ListStacksResponse, ListTasksResponse, LogChunk } fr
 import { RemoveStackResponse, ReplicatedMode, RollbackStackResponse, Service } from '#proto';
 import { ServiceSpec, Stack, StackChange, StackChangeKind, StackRevisionInfo } from '#proto';
 import { StackSpec, StackState, StackStatus, Task, TaskState, TaskStatus } from '#proto';
-import { WatchEvent, WatchResponse } from '#proto';
+import { ListVolumesResponse, WatchEvent, WatchResponse } from '#proto';
 import type { DeployStackRequest } from '#proto';
 import { FakeDaemon, startMs, tsctl } from '#test/_support/fake-cli';
 
@@ -62,6 +62,9 @@ function aDaemon(end: StackRevisionInfo, task: Task = aTask(TaskState.RUNNING)):
     WatchEvent.create({ object: { kind: 'task', task } }),
   ];
   return new FakeDaemon()
+    .on(ControlService.getStack, () => GetStackResponse.create())
+    .on(ControlService.listServices, () => ListServicesResponse.create())
+    .on(ControlService.listVolumes, () => ListVolumesResponse.create())
     .on(ControlService.deployStack, () =>
       DeployStackResponse.create({
         stack: aStack(StackState.DEPLOYING),
@@ -107,7 +110,8 @@ test('deploy sends what the file describes, and waits until it runs', async (t) 
   t.is(outcome.code, 0, outcome.err);
   t.is(outcome.err, 'tsctl: warning: service db stays: use --prune\n');
   t.is(outcome.out, 'Creating service shop_web\nshop_web  1/1 running\n');
-  const request = daemon.requests[0]?.request as DeployStackRequest;
+  const sent = daemon.requests.find(({ path }) => path === ControlService.deployStack.path);
+  const request = sent?.request as DeployStackRequest;
   t.like(request, { isPruning: true, isImageUpdated: true, isImageUnresolved: false });
   const { spec } = request;
   const [service] = spec?.services ?? [];
@@ -146,7 +150,7 @@ test('a failed deployment names the service, and shows its last output', async (
     err,
     /^tsctl: stack shop not deployed: service shop_web failed: task shop_web\.1: exit code 3; the previous version was restored$/m,
   );
-  t.like(daemon.requests[0]?.request, { isImageUpdated: false, isImageUnresolved: true });
+  t.like(daemon.requests[1]?.request, { isImageUpdated: false, isImageUnresolved: true });
 });
 
 test('--detach and Ctrl-C leave the deployment running', async (t) => {
@@ -154,7 +158,7 @@ test('--detach and Ctrl-C leave the deployment running', async (t) => {
   const args = ['stack', 'deploy', '-c', join(folder, 'compose.yaml')];
   const detached = aDaemon(aRevision(StackState.DEPLOYED));
   t.is((await tsctl(detached, [...args, '--detach', 'shop'])).code, 0);
-  t.is(detached.requests.length, 1);
+  t.is(detached.requests.at(-1)?.path, ControlService.deployStack.path);
   const interrupt = new AbortController();
   const daemon = aDaemon(aRevision(StackState.DEPLOYING, { finishedAtMs: 0 }));
   daemon.on(ControlService.listNodes, () => {
@@ -342,7 +346,7 @@ test('an unsupported list item is reported with its own location', async (t) => 
 
 test('all unsupported attributes are reported together, one line each', async (t) => {
   const config = async (text: string): Promise<readonly (readonly string[])[]> => {
-    const folder = await folderWith(t, { 'compose.yaml': text, 'src/a.js': 'a' });
+    const folder = await folderWith(t, { 'compose.yaml': text, 'src/a.js': 'a'.repeat(600_000) });
     const file = ['-c', join(folder, 'compose.yaml')];
     const { code, err } = await tsctl(new FakeDaemon(), ['stack', 'config', '-q', ...file]);
     t.is(code, 2);
@@ -361,13 +365,13 @@ test('all unsupported attributes are reported together, one line each', async (t
     ['3:27', 'services.gpu.gpus'],
   ]);
   const unusable = `services:
-  web: {image: web, volumes: [./src:/src, ./src:/more, data:/data], secrets: [key]}
+  web: {image: web, volumes: [./src:/a:ro, ./src:/b:ro, data:/data], secrets: [key]}
 secrets: {key: {file: ./key}}
 volumes: {data: {driver: ceph}}
 `;
   t.deepEqual(await config(unusable), [
     ['2:31', 'services.web.volumes[0]'],
-    ['2:43', 'services.web.volumes[1]'],
+    ['2:44', 'services.web.volumes[1]'],
     ['3:23', 'secrets.key.file'],
     ['4:26', 'volumes.data.driver'],
   ]);
@@ -417,7 +421,7 @@ test('images with build are only built by a deployment, after everything else is
   const folder = await folderWith(t, { 'compose.yaml': service });
   const file = ['-c', join(folder, 'compose.yaml'), 'shop'];
   const options = { env: { PATH: '/nowhere' } };
-  const daemon = new FakeDaemon();
+  const daemon = new FakeDaemon().on(ControlService.getStack, () => GetStackResponse.create());
   const names = await tsctl(daemon, ['stack', 'config', '--images', ...file], options);
   t.deepEqual(names, { code: 0, out: 'db:1\nshop-web\n', err: '' });
   const { code, err } = await tsctl(daemon, ['stack', 'deploy', ...file], options);
@@ -428,5 +432,8 @@ test('images with build are only built by a deployment, after everything else is
   await writeFile(join(folder, 'compose.yaml'), `${mounting}\nvolumes: {x: {driver: ceph}}`);
   const wrong = await tsctl(daemon, ['stack', 'deploy', ...file], options);
   t.regex(wrong.err, /compose\.yaml:2:23: volumes\.x\.driver: 'ceph' is not supported/);
-  t.is(daemon.requests.length, 0);
+  t.deepEqual(
+    daemon.requests.map(({ path }) => path),
+    [ControlService.getStack.path],
+  );
 });

@@ -1,11 +1,36 @@
 /** `tsctl stack` against a real control API, without nodes. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import test from 'ava';
-import { ControlService } from '#proto';
+import type { ExecutionContext } from 'ava';
+import { Cluster, ControlService } from '#proto';
+import type { Method } from '#proto';
 import { aCall, makeTestControl } from '#test/_support/control';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
+
+async function aManager(): Promise<FakeDaemon> {
+  const { control } = await makeTestControl();
+  const daemon = new FakeDaemon();
+  for (const [name, handler] of Object.entries(control))
+    daemon.on(ControlService[name as keyof typeof control] as Method<unknown, unknown>, (request) =>
+      (handler as (request: unknown, call: unknown) => unknown)(request, aCall()),
+    );
+  return daemon;
+}
+
+/** The flags that select a new folder with these files. */
+async function aCheckout(t: ExecutionContext, files: Readonly<Record<string, string>>) {
+  const folder = await mkdtemp(join(tmpdir(), 'stack-'));
+  t.teardown(() => rm(folder, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, name)), { recursive: true });
+    await writeFile(join(folder, name), text);
+  }
+  return ['-c', join(folder, 'compose.yaml'), 'shop'];
+}
+
+const detached = ['stack', 'deploy', '--detach', '--resolve-image', 'never'];
 
 /** A typical file for `docker stack`, with everything that such files usually contain. */
 const swarmFile = `
@@ -68,15 +93,7 @@ test('an old Swarm file is accepted, and shows no diff against itself', async (t
   await writeFile(file, swarmFile);
   await writeFile(join(folder, 'key.txt'), 'geheim');
   await writeFile(join(folder, 'motd.txt'), 'hello');
-  const { control } = await makeTestControl();
-  const call = aCall();
-  const daemon = new FakeDaemon()
-    .on(ControlService.deployStack, (request) => control.deployStack(request, call) as never)
-    .on(ControlService.getStack, (request) => control.getStack(request, call) as never)
-    .on(
-      ControlService.listStackRevisions,
-      (request) => control.listStackRevisions(request, call) as never,
-    );
+  const daemon = await aManager();
   const deploy = ['stack', 'deploy', '--detach', '--resolve-image', 'never', '-c', file, 'shop'];
   const first = await tsctl(daemon, deploy);
   t.is(first.code, 0, first.err);
@@ -103,4 +120,79 @@ test('an old Swarm file is accepted, and shows no diff against itself', async (t
   const contents = await tsctl(daemon, ['stack', 'diff', '-c', file, 'shop']);
   t.regex(contents.out, /^- +data: hello\n\+ +data: goodbye$/m);
   t.notRegex(contents.out, /other|b3RoZXI/);
+});
+
+test('a deployment from another checkout changes nothing', async (t) => {
+  const daemon = await aManager();
+  const files = {
+    'compose.yaml': 'services: {db: {image: a, volumes: [./data:/data, ./my.cnf:/my.cnf:ro]}}',
+    'my.cnf': 'x',
+  };
+  const first = await tsctl(daemon, [...detached, ...(await aCheckout(t, files))]);
+  t.regex(first.out, /^Creating volume shop_data_\w{8}$/m);
+  const other = await aCheckout(t, { ...files, 'data/.gitkeep': '' });
+  t.like(await tsctl(daemon, [...detached, ...other]), { out: 'Nothing has changed\n', err: '' });
+});
+
+test('the restart policy of a released version stays until the tasks change anyway', async (t) => {
+  const daemon = await aManager();
+  const deploy = async (service: string): Promise<string> => {
+    const flags = await aCheckout(t, { 'compose.yaml': `services: {db: {${service}}}` });
+    return (await tsctl(daemon, [...detached, ...flags])).out;
+  };
+  // The same spec as released versions sent without `restart`.
+  await deploy('image: a, restart: always');
+  t.is(await deploy('image: a'), 'Nothing has changed\n');
+  await deploy('image: b');
+  t.is(await deploy('image: b, restart: on-failure'), 'Nothing has changed\n');
+});
+
+test('files are not sent to managers that would ignore them', async (t) => {
+  const daemon = (await aManager()).on(
+    ControlService.getCluster,
+    () =>
+      ({
+        cluster: Cluster.create({ storeVersion: 2 }),
+      }) as never,
+  );
+  const files = { 'compose.yaml': 'services: {db: {image: a, volumes: [./d:/d]}}', 'd/a': '1' };
+  const { code, err } = await tsctl(daemon, [...detached, ...(await aCheckout(t, files))]);
+  t.is(code, 1);
+  t.regex(err, /needs cluster version 3/);
+  t.false(daemon.requests.some(({ path }) => path === ControlService.deployStack.path));
+});
+
+test('config runs the checks of the managers, and names the place', async (t) => {
+  const many = Array.from({ length: 201 }, (_, at) => `s${at}: {image: a}`).join();
+  const cases = {
+    'services: {a: {image: UPPER}}': /compose.yaml:1:\d+: services.a: invalid image reference/,
+    'services: {a: {image: a, ports: ["80:1"]}, b: {image: a, ports: ["80:2"]}}':
+      /services.b: port 80 is also published by service shop_a/,
+    'volumes: {v: {driver_opts: {type: cifs}}}': /:1:\d+: volumes.v: .*cifs/,
+    [`services: {${many}}`]: /services per stack: too many entries \(201\)/,
+  };
+  for (const [text, message] of Object.entries(cases)) {
+    const flags = await aCheckout(t, { 'compose.yaml': text });
+    const { code, err } = await tsctl(new FakeDaemon(), ['stack', 'config', '-q', ...flags]);
+    t.is(code, 2);
+    t.regex(err, message);
+  }
+});
+
+test('a dry run prints no values from env files', async (t) => {
+  const daemon = await aManager();
+  const filesWith = (version: string, more: string): Readonly<Record<string, string>> => ({
+    'compose.yaml': `services: {db: {image: a, command: "run --key $KEY", env_file: db.env, environment: {URL: "//a:$KEY@b", LEVEL: ${version}}}}`,
+    '.env': `KEY=geheim-${version}-key`,
+    'db.env': `PASSWORD=geheim-${version}\n${more}`,
+  });
+  await tsctl(daemon, [...detached, ...(await aCheckout(t, filesWith('old', 'GONE=geheim')))]);
+  const flags = ['--dry-run', ...(await aCheckout(t, filesWith('new', '')))];
+  const { out, err } = await tsctl(daemon, [...detached, ...flags]);
+  t.regex(out, /\+ LEVEL=new/, err);
+  t.regex(out, /\+ PASSWORD=\(hidden, changed\)/);
+  t.regex(out, /- GONE=\(hidden\)/);
+  const json = await tsctl(daemon, [...detached, '--format', 'json', ...flags]);
+  t.regex(json.out, /PASSWORD/);
+  t.notRegex(out + json.out, /geheim/);
 });

@@ -266,23 +266,6 @@ test('files beside the Compose file become configs, and missing folders volumes'
   t.deepEqual(convert(project, files).spec, spec, 'the next deployment finds the same objects');
 });
 
-test('a folder with files is sent only if the container cannot change it', (t) => {
-  const source = `${folder}/conf.d`;
-  const files = {
-    [source]: { kind: 'folder', files: new Map([['a/b.conf', text('x')]]) },
-  } as const;
-  const withMount = (isReadOnly: boolean): ComposeProject =>
-    aProject({
-      web: aService({ volumes: [{ type: 'bind', source, target: '/c', read_only: isReadOnly }] }),
-    });
-  t.throws(() => convert(withMount(false), files), {
-    message: /^services\.web\.volumes\[0\]: \/home\/app\/shop\/conf\.d is on this machine.*':ro'/,
-  });
-  const container = convert(withMount(true), files).spec.services[0]?.task?.containers[0];
-  t.is(container?.configs[0]?.target, '/c/a/b.conf');
-  t.like(container?.mounts[0], { kind: MountKind.TMPFS, target: '/c' });
-});
-
 test('an anonymous volume causes a warning, since docker compose keeps its data', (t) => {
   const volumes = [{ type: 'volume', target: '/data' }] as const;
   t.deepEqual(convert(aProject({ db: aService({ volumes }) })).warnings, [
@@ -356,6 +339,17 @@ test('restart "no" is a job, but not for a server', (t) => {
   });
 });
 
+test('without restart and deploy, a service is restarted unless it exits with 0', (t) => {
+  t.like(one({}).task?.restart, { condition: RestartCondition.ON_FAILURE, attemptsMax: 0 });
+  t.is(one({ restart: 'always' }).task?.restart, undefined);
+  t.is(one({ deploy: { resources: {}, placement: {} } }).task?.restart, undefined);
+});
+
+test('options that are all empty mean an ordinary volume', (t) => {
+  const volumes = { v: { name: 'shop_v', driver_opts: { type: '', o: '', device: '' } } };
+  t.deepEqual(convert(aProject({}, { volumes })).spec.volumes[0]?.options, {});
+});
+
 test('a service that others wait on to complete is a job', (t) => {
   const needs = {
     migrate: { condition: 'service_completed_successfully', required: true },
@@ -386,7 +380,7 @@ test('deploy: and the equivalent legacy attributes mean the same', (t) => {
   const limits = { cpus: 0.5, memory: '67108864', pids: 50 };
   const deploy = { replicas: 2, resources: { limits }, placement: {} };
   const { cpus, memory: mem_limit, pids: pids_limit } = limits;
-  const twins = one({ cpus, mem_limit, pids_limit, scale: 2 });
+  const twins = one({ cpus, mem_limit, pids_limit, scale: 2, restart: 'always' });
   t.deepEqual(one({ deploy }), twins);
   t.like(twins.task?.resources?.limits, { cpuNano: 500_000_000, memoryBytes: 64 << 20, pids: 50 });
 });

@@ -44,7 +44,21 @@ const cases: Readonly<Record<string, readonly [files: Readonly<Record<string, st
     ],
     'many aliases': [
       { 'compose.yaml': `a: &a 1\nb: [${'*a,'.repeat(300_000)}]` },
-      /file is too large/,
+      /more than 10000 aliases/,
+    ],
+    'aliases of a long string': [
+      { 'compose.yaml': `a: &s ${'a'.repeat(500_000)}\nb: [${'*s,'.repeat(5_000)}]` },
+      /^compose.yaml:2:\d+: alias \*s: the values expand to more than \d+ bytes/,
+    ],
+    'an alias inside its anchor': [
+      { 'compose.yaml': 'a: &a\n  b: [*a]' },
+      /^compose.yaml:2:7: alias \*a: it is inside the value that it refers to/,
+    ],
+    'services that multiply a long string': [
+      {
+        'compose.yaml': `services:\n  a: {command: ${'a'.repeat(500_000)}}\n${lines(100, (at) => `  b${at}: {extends: a}`)}`,
+      },
+      /^compose.yaml:1:1: more than \d+ bytes/,
     ],
     'a long variable, used often': [
       { 'compose.yaml': `a: [${'$A,'.repeat(50_000)}]`, '.env': `A=${'x'.repeat(1_000_000)}` },

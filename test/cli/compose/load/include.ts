@@ -1,6 +1,6 @@
 import test from 'ava';
 import { UsageError } from '#cli/cli';
-import { loadFiles, plain, valueAt } from '#test/_support/compose';
+import { loadFiles, plain, readFiles, valueAt } from '#test/_support/compose';
 
 test('included files have their own folder and .env, overridden by the project variables', async (t) => {
   const project = await loadFiles(
@@ -119,4 +119,11 @@ test('errors in include', async (t) => {
       { instanceOf: UsageError, message },
       include,
     );
+});
+
+test('an unknown top-level attribute of an included file is an error', async (t) => {
+  const files = { 'compose.yaml': 'include: [db.yaml]', 'db.yaml': 'servces: {db: {image: a}}' };
+  await t.throwsAsync(readFiles(files), {
+    message: /^db.yaml:1:\d+: servces: unknown attribute: did you mean 'services'/,
+  });
 });

@@ -124,7 +124,7 @@ test('errors name file, line and column', async (t) => {
     '- a': /^compose\.yaml:1:1: expected a map with top-level attributes such as services:/,
     text: /^compose\.yaml:1:1: expected a map with top-level attributes such as services:/,
     'a: *b': /^compose\.yaml:1:4: alias \*b has no preceding anchor &b/,
-    'a: &a [*a]': /^compose\.yaml:1:8: alias \*a has no preceding anchor/,
+    'a: &a [*a]': /^compose\.yaml:1:8: alias \*a: it is inside the value/,
     'a: &a [1]\nb: {<<: *a}': /^compose\.yaml:2:5: '<<' can only merge maps/,
     '{[1]: 2}': /^compose\.yaml:1:2: expected a key before the colon/,
     '': /^compose\.yaml: the file is empty/,
