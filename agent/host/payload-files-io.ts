@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
-import { chmod, chown, mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, chown, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
+import { makeFolders } from '#lib/folders-io';
 import { runCommand } from './command-io.ts';
 import type { PayloadFiles } from './payload-files.ts';
 
@@ -24,7 +25,7 @@ export function payloadFiles(directory: string): PayloadFiles {
       try {
         if (!isMounted(directory)) await mounted();
         const folder = join(directory, taskId);
-        await mkdir(folder, { recursive: true, mode: 0o700 });
+        await makeFolders(folder, 0o700);
         for (const [index, { key, data, uid, gid, mode }] of files.entries()) {
           const path = join(folder, String(index));
           paths.set(key, path);
@@ -69,7 +70,7 @@ function isMounted(directory: string): boolean {
 
 /** Pages of a tmpfs may be swapped out, unless the kernel (6.4 and later) supports `noswap`. */
 async function mountMemory(directory: string): Promise<void> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await makeFolders(directory, 0o700);
   if (isMounted(directory)) return;
   let reason = '';
   for (const more of [',noswap', '']) {

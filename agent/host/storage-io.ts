@@ -1,7 +1,8 @@
-import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
+import { open, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from '#lib';
 import { ClusterError, messageOf } from '#lib';
+import { makeFolders } from '#lib/folders-io';
 import { AgentState, NetworkState, PayloadState } from '#proto';
 import type { MessageCodec } from '#proto';
 import { headerBytes, decryptFile, requireKnownFormat, encryptFile } from './encrypted-file.ts';
@@ -106,7 +107,7 @@ class StateFile<S> {
       );
     const temporary = `${this.#path}.new`;
     try {
-      await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+      await makeFolders(this.#directory, 0o700);
       const file = await open(temporary, 'w', 0o600);
       try {
         await file.writeFile(encryptFile(this.#cipher, this.#what, bytes));

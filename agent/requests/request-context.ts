@@ -15,7 +15,9 @@ export interface RequestContext {
   readonly nodeId: string;
   readonly runtime: Runtime;
   readonly clock: Clock;
+  /** As they were when the request began. */
   readonly tasks: readonly TaskView[];
+  readonly currentTasks: () => readonly TaskView[];
   readonly networkDiagnostics: NetworkDiagnostics | undefined;
   readonly upgrader: Upgrader | undefined;
   readonly streams: StreamServer | undefined;

@@ -157,7 +157,7 @@ export class RequestHandler {
       const tasks = this.#options.tasks();
       const { volumeStreams, files } = this.#options;
       const volumes = files.clusterVolumes;
-      const data = { volumes, volumeStreams, openObject };
+      const data = { volumes, volumeStreams, openObject, currentTasks: this.#options.tasks };
       const parts = { networkDiagnostics, upgrader, streams, ...data, stream };
       await perform(request, { nodeId, runtime, clock, tasks, ...parts, signal });
       if (changesImages.has(request.kind?.kind)) this.#options.imagesChanged?.();

@@ -1,7 +1,10 @@
 /** Backups in a folder of this host. */
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ClusterError, messageOf } from '#lib';
+import { makeFolders } from '#lib/folders-io';
 import { backupScript } from './copy-scripts.ts';
+import { writingTo } from './disk-space-io.ts';
 import { feedTo } from './pipe-io.ts';
 
 export async function storeBackup(
@@ -12,9 +15,12 @@ export async function storeBackup(
   const { directory, volumeName, atMs, keep } = request;
   const time = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   const path = join(directory, `${volumeName}-${time}.tar`);
-  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await makeFolders(directory, 0o700).catch((cause: unknown) => {
+    const text = `cannot create the backup folder ${directory}: ${messageOf(cause)}`;
+    throw new ClusterError('FAILED_PRECONDITION', text, { cause });
+  });
   try {
-    await feedTo('writing the backup', backupScript, [path, volumeName], chunks, signal);
+    await writingTo(directory, () => feedTo('writing the backup', backupScript, [path, volumeName], chunks, signal));
   } catch (error) {
     await rm(`${path}.part`, { force: true });
     throw error;

@@ -101,7 +101,10 @@ export const restoreScript = `
 set -euo pipefail
 cd "$1"
 rm -rf _new _old; mkdir _new; cd _new
-tar --extract --file=- --xattrs --xattrs-include='*' --acls --numeric-owner --same-owner --same-permissions
+# tar succeeds with an archive that is cut off between two files; only its last line tells whether it met the end mark.
+last=$(tar --extract --file=- --xattrs --xattrs-include='*' --acls --numeric-owner --same-owner --same-permissions \\
+  --verbose --block-number | tail -n 1)
+[ "\${last#*: }" = '** Block of NULs **' ] || { echo 'the archive is incomplete, and the volume is unchanged' >&2; exit 1; }
 cat >/dev/null
 cd ..
 sync -f .
@@ -118,5 +121,5 @@ rm -rf _old
 export const backupScript = `
 set -eu; umask 077
 find "\${1%/*}" -maxdepth 1 -name "$2-????????T??????Z.tar.part" -mmin +60 -delete
-cat >"$1.part"; sync "$1.part"; mv "$1.part" "$1"
+cat >"$1.part"; sync "$1.part"; mv "$1.part" "$1"; sync "\${1%/*}/"
 `;

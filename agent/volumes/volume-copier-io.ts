@@ -11,7 +11,6 @@ import type { Ms } from '#lib';
 import { VolumeSendMode } from '#proto';
 import type { WorkReceiveVolume, WorkSendVolume } from '#proto';
 import { archive } from './archive-io.ts';
-import { completeArchive } from './complete-archive.ts';
 import {
   flushScript,
   receiveTarScript,
@@ -129,9 +128,8 @@ export class VolumeCopier {
       if (mode === VolumeSendMode.ARCHIVE) {
         await keepData(path);
         try {
-          const whole = completeArchive(chunks);
           await writingTo(path, () =>
-            feedTo('restoring the volume', restoreScript, [path], whole, signal),
+            feedTo('restoring the volume', restoreScript, [path], chunks, signal),
           );
         } catch (error) {
           await removeCopies(path);

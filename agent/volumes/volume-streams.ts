@@ -12,7 +12,7 @@ const chunkBytes = 512 << 10;
 
 export interface VolumeSource {
   readonly volumes: ClusterVolumes;
-  readonly tasks: readonly TaskView[];
+  readonly currentTasks: () => readonly TaskView[];
 }
 
 /** Whether the task mounts the volume, or may soon. */
@@ -24,23 +24,37 @@ export const isMounting = (view: TaskView, volumeId: string): boolean =>
 /** The data in chunks. FAILED_PRECONDITION for the final copy of a volume that a task still uses. */
 export async function* volumeData(
   request: WorkSendVolume,
-  { volumes, tasks }: VolumeSource,
+  { volumes, currentTasks }: VolumeSource,
   signal: AbortSignal,
   replies?: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const { volumeId, epoch, mode } = request;
   // In this order: no task can begin to use it after the check.
   if (mode === VolumeSendMode.FINAL) await volumes.close(volumeId, epoch);
-  const users = tasks.filter((view) => isMounting(view, volumeId));
-  const [user] = users;
+  const users = (): TaskView[] => currentTasks().filter((view) => isMounting(view, volumeId));
+  const [user] = users();
   if (mode === VolumeSendMode.FINAL && user !== undefined)
     throw new ClusterError('FAILED_PRECONDITION', `task ${user.task.id} still uses the volume`);
-  const pids = users
+  const pids = pidsOf(users());
+  const requireSameUsers = (): void => {
+    if (mode !== VolumeSendMode.ARCHIVE || pidsOf(users()).every((pid) => pids.includes(pid))) return;
+    const text = 'a task started during the backup, so it would not be consistent: try again';
+    throw new ClusterError('UNAVAILABLE', text);
+  };
+  let isFirst = true;
+  for await (const bytes of volumes.send(request, pids, signal, replies)) {
+    // An archive of files in use begins after the pause, and is read from a copy.
+    if (isFirst) requireSameUsers();
+    isFirst = false;
+    for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
+  }
+  if (pids.length === 0) requireSameUsers();
+}
+
+const pidsOf = (views: readonly TaskView[]): readonly number[] =>
+  views
     .flatMap((view) => [...view.containers.values()])
     .flatMap(({ phase, pid }) => (phase === 'running' ? [pid] : []));
-  for await (const bytes of volumes.send(request, pids, signal, replies))
-    for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
-}
 
 /** The receiver's end of a copy. */
 export interface VolumeLink {
@@ -96,7 +110,7 @@ export class VolumeStreams {
   }
 
   async #send(stream: NodeStream, request: Uint8Array, signal: AbortSignal): Promise<void> {
-    const source = { volumes: this.#volumes, tasks: this.#tasks() };
+    const source = { volumes: this.#volumes, currentTasks: this.#tasks };
     const data = volumeData(WorkSendVolume.decode(request), source, signal, stream.incoming);
     for await (const chunk of data) await stream.send(chunk);
   }

@@ -1,7 +1,8 @@
 /** Writes charts to disk. */
-import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
+import { readdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
+import { makeFolders } from '#lib/folders-io';
 import { writeOutputFile } from '../files/output-file-io.ts';
 import type { ChartFiles } from './chart.ts';
 
@@ -13,7 +14,7 @@ const failed = (path: string, cause: unknown): ClusterError =>
 
 export async function writeArchive(path: string, bytes: Uint8Array): Promise<void> {
   try {
-    await mkdir(dirname(path), { recursive: true });
+    await makeFolders(dirname(path));
     writeOutputFile(path, bytes, { isSecret: false });
   } catch (error) {
     throw failed(path, error);
@@ -28,7 +29,7 @@ export async function writeChartFolder(folder: string, files: ChartFiles): Promi
   try {
     for (const [path, bytes] of files) {
       const full = join(folder, path);
-      await mkdir(dirname(full), { recursive: true });
+      await makeFolders(dirname(full));
       await writeFile(full, bytes, { flag: 'wx' });
     }
   } catch (error) {

@@ -164,7 +164,17 @@ async function* exchange<Request, Response>(
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Response> {
   const call = callDuplex(client, method, signal === undefined ? {} : { signal });
-  const sending = sendAll(call, requests).catch((error: unknown) => {
+  let failure: { readonly error: unknown } | undefined;
+  async function* own(): AsyncGenerator<Request> {
+    try {
+      yield* requests;
+    } catch (error) {
+      // Such as a file that cannot be read. The call itself only reports that it was cancelled.
+      failure = { error };
+      throw error;
+    }
+  }
+  const sending = sendAll(call, own()).catch((error: unknown) => {
     call.cancel();
     return error;
   });
@@ -172,6 +182,7 @@ async function* exchange<Request, Response>(
     for await (const response of call) yield response as Response;
   } catch (error) {
     call.cancel();
+    if (failure !== undefined && signal?.aborted !== true) throw failure.error;
     const sendError = await Promise.race([sending, Promise.resolve()]);
     throw sendError instanceof ClusterError && sendError.code !== 'CANCELLED' ? sendError : error;
   } finally {

@@ -2,8 +2,9 @@
  * Contexts: named daemon addresses in `$XDG_CONFIG_HOME/tessera/contexts/NAME.json`, readable only by their owner. The
  * file `current-context` beside that directory names the current one.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { ClusterError, hasCode, messageOf, requireKnownFormat } from '#lib';
+import { makeFoldersSync } from '#lib/folders-io';
 import { readTextFileSync } from '#lib/text-file-io';
 import type { TlsFiles } from './connection.ts';
 import { writeOutputFile } from '../files/output-file-io.ts';
@@ -45,7 +46,7 @@ export function contextStore(dir: string): ContextStore {
   const currentFile = `${dir}/current-context`;
   const fileOf = (name: string): string => `${folder}/${name}.json`;
   const writeWhole = (path: string, text: string): void => {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    makeFoldersSync(folder, 0o700);
     writeOutputFile(path, text, { isSecret: true });
   };
   const get = (name: string): Context => {

@@ -1,6 +1,6 @@
 /** Archives of volumes: tar, compressed if the name ends in .gz. */
 import { createReadStream, createWriteStream } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import process from 'node:process';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -57,9 +57,17 @@ export async function saveArchive(
 
 /** The uncompressed archive in chunks. INVALID_ARGUMENT if it cannot be read, or is not an archive. */
 export async function* readArchive(path: string): AsyncGenerator<Uint8Array> {
-  const found = path === '-' ? undefined : await stat(path).catch((error: unknown) => error);
-  if (found instanceof Error)
-    throw new ClusterError('INVALID_ARGUMENT', `cannot read ${path}: ${found.message}`);
+  try {
+    yield* unpacked(path);
+  } catch (cause) {
+    if (cause instanceof ClusterError) throw cause;
+    const isDamaged = (cause as NodeJS.ErrnoException).code?.startsWith('Z_') === true;
+    const what = isDamaged ? `${path} is cut off or damaged` : `cannot read ${path}`;
+    throw new ClusterError('INVALID_ARGUMENT', `${what}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+async function* unpacked(path: string): AsyncGenerator<Uint8Array> {
   const input = path === '-' ? process.stdin : createReadStream(path);
   const iterator = (input as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   const first = await iterator.next();

@@ -10,6 +10,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { ClusterError, hasCode, requireKnownFormat } from '#lib';
+import { makeFoldersSync } from '#lib/folders-io';
 import { writeOutputFile } from '../files/output-file-io.ts';
 import { labCountMax, labPaths } from './names.ts';
 import type { LabRef } from './names.ts';
@@ -85,7 +86,7 @@ const claimsDir = (root: string): string => `${root}/.indexes`;
 
 /** Creates the directory of the lab and claims the lowest free index. ALREADY_EXISTS if the name is in use. */
 export function claimLab(root: string, name: string): number {
-  mkdirSync(claimsDir(root), { recursive: true });
+  makeFoldersSync(claimsDir(root));
   try {
     mkdirSync(labPaths(root, name).dir);
   } catch (error) {

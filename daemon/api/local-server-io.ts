@@ -6,6 +6,7 @@ import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { ClusterError, messageOf, sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
+import { makeFolders } from '#lib/folders-io';
 import { ControlService, LocalService } from '#proto';
 import type { Handlers } from '#proto';
 import { channelOptions, grpc } from '#proto/rpc';
@@ -49,7 +50,7 @@ export class LocalServer {
 
   /** FAILED_PRECONDITION if another daemon listens on the socket; a stale socket is replaced. */
   async listen(): Promise<void> {
-    await mkdir(this.#directory, { recursive: true, mode: 0o755 });
+    await makeFolders(this.#directory, 0o755);
     if (await isAnswering(this.#path))
       throw new ClusterError(
         'FAILED_PRECONDITION',

@@ -1,8 +1,9 @@
 /** `NodeFiles` on disk. Files are written to a temporary file, synced, then renamed. */
-import { chmod, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { chmod, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { assert, ClusterError, messageOf } from '#lib';
 import type { Ms, Random } from '#lib';
+import { makeFolders } from '#lib/folders-io';
 import { requireCertificates, requireKeyPair } from '#lib/pem-files-io';
 import { FileKey, Keyring } from '#manager/keys/keyring-io';
 import { damaged, formatNodeRecord, formatSealedJoin, parseJoinRecord } from './node-record.ts';
@@ -96,8 +97,8 @@ export class DiskNodeFiles implements NodeFiles {
 
   /** Creates the directories; certificates are accessible to the owner only. */
   static async open(directory: string, random: Random): Promise<DiskNodeFiles> {
-    await mkdir(directory, { recursive: true, mode: 0o711 });
-    await mkdir(join(directory, 'certificates'), { recursive: true, mode: 0o700 });
+    await makeFolders(directory, 0o711);
+    await makeFolders(join(directory, 'certificates'), 0o700);
     const certificates = join(directory, 'certificates');
     // Only if needed: on a file system that has become read-only the daemon must still start, to report it.
     const { mode } = await stat(certificates);

@@ -10,6 +10,8 @@ export class Channel<T> implements AsyncIterable<T> {
   readonly #onClose: (() => void)[] = [];
   #items: T[] = [];
   #end: { readonly error: unknown } | undefined;
+  /** The reader gets the error once; writers get it every time. */
+  #hasThrown = false;
   #reader: Deferred<void> | undefined;
   #writers: Deferred<void>[] = [];
 
@@ -84,8 +86,8 @@ export class Channel<T> implements AsyncIterable<T> {
       }
       if (this.#end !== undefined) {
         const { error } = this.#end;
-        if (error === undefined) return { done: true, value: undefined };
-        this.#end = { error: undefined };
+        if (error === undefined || this.#hasThrown) return { done: true, value: undefined };
+        this.#hasThrown = true;
         throw error;
       }
       this.#reader ??= deferred<void>();

@@ -1,5 +1,5 @@
 import { open as openFile, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
-import { constants, createReadStream, writeSync } from 'node:fs';
+import { constants, createReadStream, existsSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Disk, DiskFile } from '../ports.ts';
 import { WritePace } from './write-pace.ts';
@@ -98,9 +98,13 @@ async function named<Result>(path: string, call: Promise<Result>): Promise<Resul
 
 /** Creates a directory durably: all parents up to the first existing one have to be synced. */
 async function ensureDirectory(path: string): Promise<void> {
-  const first = await mkdir(path, { recursive: true, mode: 0o700 });
-  if (first === undefined) return;
-  for (let at = path; at.length >= first.length; at = dirname(at)) await syncDirectory(dirname(at));
+  // Not with `recursive`, which retries for ever where a folder cannot be made in an existing parent, as in /proc.
+  if (existsSync(path)) return;
+  await ensureDirectory(dirname(path));
+  await mkdir(path, 0o700).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+  });
+  await syncDirectory(dirname(path));
 }
 
 async function syncDirectory(path: string): Promise<void> {

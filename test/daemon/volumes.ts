@@ -11,6 +11,7 @@ import type { TaskView } from '#test/_support/lab';
 import { poll } from '#test/_support/poll';
 import type { TestDaemon } from '#test/_support/test-daemon';
 import { TinyS3, s3Keys } from '#test/_support/tiny-s3';
+import { sh } from '#test/_support/volume-copy';
 
 interface VolumeView {
   readonly id: string;
@@ -158,5 +159,19 @@ test('the node with the data writes backups into an S3-compatible store, and res
   const missing = ['volume', 'restore', 'db', 's3://backups/other.tar'];
   const failed = await attempt([tsctlPath, '--host', `unix://${one.socket}`, ...missing]);
   t.regex(failed.stderr, /s3:\/\/backups\/other\.tar: NoSuchKey/);
+  // Errors keep their cause, also in the middle of a stream.
+  const cut = join(one.directory, 'cut.tar.gz');
+  const script = 'head -c 300000 /dev/urandom >big; tar -cz big | head -c 200000 >cut.tar.gz';
+  sh(one.directory, script);
+  await t.throwsAsync(tsctl('volume', 'restore', 'db', cut), {
+    message: /cut\.tar\.gz is cut off or damaged: unexpected end of file/,
+  });
+  await tsctl('volume', 'create', '--backup-every', '1h', '--backup-to', 'host1:/proc/nope', 'web');
+  await tsctl('service', 'create', '--name', 'web', '--mount', 'source=web,target=/data', 'busybox');
+  const error = await poll('the backup has failed', async () => {
+    const text = await tsctl('volume', 'inspect', '--pretty', 'web');
+    return /^Backup error: +(.*)$/m.exec(text)?.[1];
+  });
+  t.regex(error, /cannot create the backup folder \/proc\/nope: ENOENT/);
   t.is(readFileSync(rows, 'utf8'), 'one');
 });

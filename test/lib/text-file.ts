@@ -1,10 +1,11 @@
-/** Reading text files that users write. */
+/** Reading text files that users write, and making the folders that they name. */
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
+import { makeFolders, makeFoldersSync } from '#lib/folders-io';
 import { readTextFile, readTextFileSync } from '#lib/text-file-io';
 
 const folder = mkdtempSync(join(tmpdir(), 'tessera-text-'));
@@ -127,4 +128,17 @@ test('waiting for standard input can be aborted', async (t) => {
     child.stdin.end();
   }
   t.is(out, 'aborted\nError: SIGINT\n');
+});
+
+test('folders are made with their parents, and one that cannot be made fails', async (t) => {
+  for (const make of [makeFolders, makeFoldersSync]) {
+    const made = async (path: string): Promise<void> => await make(path, 0o700);
+    const path = join(folder, make.name, 'a/b');
+    await Promise.all([made(path), made(path)]);
+    t.is(statSync(path).mode & 0o777, 0o700);
+    writeFileSync(join(path, 'file'), '');
+    await t.throwsAsync(made(join(path, 'file')), { code: 'EEXIST' });
+    await t.throwsAsync(made(join(path, 'file/below')), { code: 'ENOTDIR' });
+    await t.throwsAsync(made('/proc/nope/below'), { code: 'ENOENT' });
+  }
 });

@@ -1,7 +1,7 @@
 /** Creates the containerd runtime with all its parts. */
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock, Logger, Metrics, Random } from '#lib';
+import { makeFoldersSync } from '#lib/folders-io';
 import { ContainerdImages } from '../../images/images-io.ts';
 import { noProxy } from '../../images/proxy.ts';
 import type { ProxySettings } from '../../images/proxy.ts';
@@ -62,7 +62,7 @@ export async function createContainerdRuntime(
   });
   const platform = hostPlatform();
   const folders = options.registryFolders ?? [join(dataDir, 'certs.d'), '/etc/tessera/certs.d'];
-  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  makeFoldersSync(dataDir, 0o700);
   const logs = new ContainerLogs({
     folder: join(dataDir, 'logs'),
     ...(options.logBytesMax === undefined ? {} : { fileBytesMax: options.logBytesMax }),

@@ -225,6 +225,9 @@ test('an archive restores the files; a broken one changes nothing', async (t) =>
   await t.throwsAsync(restore(2, archive.subarray(0, Math.ceil(length / 512) * 512)), {
     message: /restoring the volume failed: the archive is incomplete/,
   });
+  // The same after a file that ends in zeros, which look like the end mark.
+  const cut = sh(root, 'head -c 2048 /dev/zero >page; tar -c --format=ustar page | head -c 2560');
+  await t.throwsAsync(restore(2, Buffer.from(cut, 'latin1')), { message: /archive is incomplete/ });
   t.regex(sh(await open(host, 1), 'ls'), /later/);
   t.is(sh(folder, 'ls ..'), '_data\nstate.json\n', 'the disk may be full');
   await restore(3, archive);

@@ -90,3 +90,10 @@ test('a signal closes the channel, even if it was already aborted', async (t) =>
   abortWith(controller.signal, two);
   await t.throwsAsync(two[Symbol.asyncIterator]().next(), { message: /disconnected/ });
 });
+
+test('a writer gets the error that ended the channel, also after the reader has', async (t) => {
+  const channel = new Channel<number>(1);
+  channel.end(new Error('disk full'));
+  await t.throwsAsync(Array.fromAsync(channel), { message: 'disk full' });
+  await t.throwsAsync(channel.push(1), { message: 'disk full' });
+});

@@ -1,0 +1,136 @@
+/**
+ * Moves of a volume between two hosts of this machine. Its task changes 1% of the data when it is stopped, so the last
+ * pass has all of that to copy. The peer is plain rsync with the same change, plus a restart of the task on its host.
+ */
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { run } from '#test/_support/command';
+import { Lab } from '#test/_support/lab';
+import { poll } from '#test/_support/poll';
+import type { Row } from './row.ts';
+
+interface Shape {
+  readonly name: string;
+  /** Scripts that run in the volume. */
+  readonly fill: string;
+  readonly change: string;
+}
+
+const bigFile = (mebibytes: number): Shape => ({
+  name: `one file of ${mebibytes} MiB`,
+  fill: `head -c ${mebibytes}M /dev/urandom >big`,
+  change: `for at in $(seq 0 100 ${mebibytes * 16 - 1}); do
+    dd if=/dev/urandom of=big bs=65536 seek=$at count=1 conv=notrunc 2>/dev/null; done`,
+});
+
+const smallFiles: Shape = {
+  name: '50,000 small files',
+  fill: 'for at in $(seq 100); do mkdir $at; head -c 2048000 /dev/urandom | split -b 4096 -d -a 3 - $at/; done',
+  change: 'for file in */00[0-4]; do dd if=/dev/urandom of=$file bs=4096 count=1 2>/dev/null; done',
+};
+
+const plainRsync = 'rsync -aHAXS --numeric-ids --delete --inplace --no-whole-file';
+const deadlineMs = 600_000;
+/** The times of two files tell when a task has written its last byte, and when the next one runs. */
+const task = `cd /data; trap 'sh /notes/change; : >/notes/stopped; exit' TERM; : >/notes/started; sleep 1000000 & wait`;
+
+interface Result {
+  readonly sizeBytes: number;
+  readonly sentBytes: number;
+  readonly downMs: number;
+  readonly restartMs: number;
+  readonly rsyncMs: number;
+  /** The highest peak of a tesserad so far. */
+  readonly peakMiB: number;
+}
+
+async function copiedBytes(lab: Lab): Promise<number> {
+  const text = await lab.exec('host1', ['busybox', 'wget', '-qO-', 'http://127.0.0.1:7378/metrics']);
+  return Number(/^tessera_volume_copied_bytes_total (\S+)/m.exec(text)?.[1] ?? 0);
+}
+
+async function peakMiB(lab: Lab): Promise<number> {
+  const script = `for at in /proc/[0-9]*; do case $(readlink $at/exe) in */node) grep VmHWM $at/status ;; esac; done`;
+  const texts = await Promise.all(lab.hosts.map((host) => lab.exec(host, ['sh', '-c', script])));
+  const peaks = texts.join('').match(/\d+/g);
+  if (peaks === null) throw new Error('no tesserad was found');
+  return Math.max(...peaks.map(Number)) / 1024;
+}
+
+async function measure(lab: Lab, name: string, { fill, change }: Shape): Promise<Result> {
+  const notes = mkdtempSync(join(tmpdir(), 'tessera-bench-volumes-'));
+  const timeOf = (file: string): number =>
+    existsSync(join(notes, file)) ? statSync(join(notes, file)).mtimeMs : 0;
+  const downtimeOf = async (command: readonly string[]): Promise<number> => {
+    const before = timeOf('started');
+    await lab.tsctl(command, { deadlineMs });
+    await poll('the next task runs', () => timeOf('started') > before, { deadlineMs });
+    return timeOf('started') - timeOf('stopped');
+  };
+  const inFolder = (folder: string, script: string): Promise<string> =>
+    run(['sh', '-ec', `cd "$0"; ${script}`, folder], { deadlineMs });
+  try {
+    writeFileSync(join(notes, 'change'), change);
+    await lab.tsctl(['volume', 'create', name]);
+    await lab.tsctl([
+      ...['service', 'create', '--name', name, '--stop-grace-period', '2m'],
+      ...['--constraint', 'node.hostname!=host1', '--mount', `source=${name},target=/data`],
+      ...['--mount', `type=bind,source=${notes},target=/notes`, 'busybox', 'sh', '-c', task],
+    ]);
+    await poll('the task runs', () => timeOf('started') > 0);
+    const [{ id }] = JSON.parse(await lab.tsctl(['volume', 'inspect', name])) as [{ id: string }];
+    const dataOn = (host: string): string =>
+      join(lab.stateOf(host), 'tessera/volumes/.cluster', id, '_data');
+    const [from, to] = existsSync(dataOn('host2')) ? ['host2', 'host3'] : ['host3', 'host2'];
+    await inFolder(dataOn(from), `${fill}; cp -a . '${notes}/copy'; sync -f .`);
+    const sizeBytes = Number.parseInt(await inFolder(dataOn(from), 'du -sb .'), 10);
+    // Plain rsync compares whole seconds.
+    await setTimeout(1_000);
+    const restartMs = await downtimeOf(['service', 'update', '--detach', '--force', name]);
+    const startedAtMs = performance.now();
+    await inFolder(dataOn(from), `${plainRsync} ./ '${notes}/copy/'`);
+    const rsyncMs = performance.now() - startedAtMs;
+    await inFolder(notes, 'rm -r copy; sync -f .');
+    const before = await copiedBytes(lab);
+    const downMs = await downtimeOf(['volume', 'move', name, to]);
+    const sentBytes = (await copiedBytes(lab)) - before;
+    await lab.tsctl(['service', 'rm', name]);
+    return { sizeBytes, sentBytes, downMs, restartMs, rsyncMs, peakMiB: await peakMiB(lab) };
+  } finally {
+    rmSync(notes, { recursive: true, force: true });
+  }
+}
+
+const atMost = (name: string, unit: string, ours: number, peer: number, limit: number, bar: string): Row =>
+  ({ name, unit, ours, peer, ratio: ours / peer, bar: `<= ${bar}`, ok: ours <= limit });
+
+function rowsOf({ name }: Shape, result: Result): Row[] {
+  const { sizeBytes, sentBytes, downMs, restartMs, rsyncMs } = result;
+  const [size, sent] = [sizeBytes / 2 ** 20, sentBytes / 2 ** 20];
+  const [down, restart, rsync] = [downMs / 1_000, restartMs / 1_000, rsyncMs / 1_000];
+  console.log(`  ${name}: rsync ${rsync.toFixed(2)} s, restart ${restart.toFixed(2)} s`);
+  return [
+    atMost(`${name}: sent`, 'MiB', sent, size, 1.2 * size, '1.2 x its size'),
+    atMost(`${name}: down`, 's', down, rsync + restart, 1.3 * rsync + restart, '1.3 x rsync + restart'),
+  ];
+}
+
+export async function bench(): Promise<Row[]> {
+  const lab = await Lab.up('bench', 3, 1);
+  try {
+    await lab.setHeartbeat('long');
+    const quarter = await measure(lab, 'quarter', bigFile(256));
+    const big = await measure(lab, 'big', bigFile(1024));
+    const small = await measure(lab, 'small', smallFiles);
+    const name = 'peak memory of tesserad, 1024 / 256 MiB';
+    return [
+      ...rowsOf(bigFile(1024), big),
+      ...rowsOf(smallFiles, small),
+      atMost(name, 'MiB', big.peakMiB, quarter.peakMiB, 1.2 * quarter.peakMiB, '1.2 x'),
+    ];
+  } finally {
+    await lab.close();
+  }
+}
