@@ -20,7 +20,9 @@ export async function storeBackup(
     throw new ClusterError('FAILED_PRECONDITION', text, { cause });
   });
   try {
-    await writingTo(directory, () => feedTo('writing the backup', backupScript, [path, volumeName], chunks, signal));
+    await writingTo(directory, () =>
+      feedTo('writing the backup', backupScript, [path, volumeName], chunks, signal),
+    );
   } catch (error) {
     await rm(`${path}.part`, { force: true });
     throw error;

@@ -37,7 +37,8 @@ export async function* volumeData(
     throw new ClusterError('FAILED_PRECONDITION', `task ${user.task.id} still uses the volume`);
   const pids = pidsOf(users());
   const requireSameUsers = (): void => {
-    if (mode !== VolumeSendMode.ARCHIVE || pidsOf(users()).every((pid) => pids.includes(pid))) return;
+    if (mode !== VolumeSendMode.ARCHIVE || pidsOf(users()).every((pid) => pids.includes(pid)))
+      return;
     const text = 'a task started during the backup, so it would not be consistent: try again';
     throw new ClusterError('UNAVAILABLE', text);
   };

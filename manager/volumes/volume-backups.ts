@@ -1,5 +1,5 @@
 /** Backs up volumes on their schedule. The time of the last backup is in the store, so that a new leader continues. */
-import { hasCode, messageOf } from '#lib';
+import { hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
 import { VolumeBackup } from '#proto';
 import type { ObjectStore, Volume } from '#proto';
@@ -11,6 +11,9 @@ import { backupKey, objectStoreOf } from './object-store.ts';
 
 /** Pause after a failed backup, unless the schedule is shorter. */
 const retryMs: Ms = 300_000;
+/** A backup that meets a move or a starting task, whose folder may not exist yet, is tried again before it counts as failed. */
+const attemptsMax = 3;
+const attemptPauseMs: Ms = 2_000;
 /** Maximum concurrent backups. */
 const jobsMax = 4;
 
@@ -89,14 +92,30 @@ export class VolumeBackups implements LeaderLoop {
     return Promise.resolve(0);
   }
 
+  async #attempt(volume: Volume, atMs: Ms, target: ObjectStore | undefined): Promise<number> {
+    const { clock, store, transfers } = this.#options;
+    const { signal } = this.#abort;
+    for (let count = 1; ; count++) {
+      try {
+        return await transfers.backup(volume, atMs, signal, target);
+      } catch (error) {
+        const mayPass = hasCode(error, 'UNAVAILABLE') || hasCode(error, 'DATA_LOSS');
+        if (!mayPass || count === attemptsMax) throw error;
+        await sleep(clock, attemptPauseMs, signal);
+        // Its node would have an outdated copy.
+        if (store.view((tx) => tx.get('volume', volume.id))?.epoch !== volume.epoch) throw error;
+      }
+    }
+  }
+
   async #backUp(volume: Volume, atMs: Ms): Promise<void> {
-    const { store, transfers, log } = this.#options;
+    const { store, log } = this.#options;
     this.#running.add(volume.id);
     const name = volume.spec?.name;
     let done: Partial<VolumeBackup>;
     try {
       const target = store.view((tx) => targetOf(tx, volume, atMs));
-      const sizeBytes = await transfers.backup(volume, atMs, this.#abort.signal, target);
+      const sizeBytes = await this.#attempt(volume, atMs, target);
       done = { atMs, sizeBytes, error: '' };
       this.#done.inc({ outcome: 'ok' });
     } catch (error) {

@@ -47,7 +47,12 @@ interface Result {
 }
 
 async function copiedBytes(lab: Lab): Promise<number> {
-  const text = await lab.exec('host1', ['busybox', 'wget', '-qO-', 'http://127.0.0.1:7378/metrics']);
+  const text = await lab.exec('host1', [
+    'busybox',
+    'wget',
+    '-qO-',
+    'http://127.0.0.1:7378/metrics',
+  ]);
   return Number(/^tessera_volume_copied_bytes_total (\S+)/m.exec(text)?.[1] ?? 0);
 }
 
@@ -103,8 +108,14 @@ async function measure(lab: Lab, name: string, { fill, change }: Shape): Promise
   }
 }
 
-const atMost = (name: string, unit: string, ours: number, peer: number, limit: number, bar: string): Row =>
-  ({ name, unit, ours, peer, ratio: ours / peer, bar: `<= ${bar}`, ok: ours <= limit });
+const atMost = (
+  name: string,
+  unit: string,
+  ours: number,
+  peer: number,
+  limit: number,
+  bar: string,
+): Row => ({ name, unit, ours, peer, ratio: ours / peer, bar: `<= ${bar}`, ok: ours <= limit });
 
 function rowsOf({ name }: Shape, result: Result): Row[] {
   const { sizeBytes, sentBytes, downMs, restartMs, rsyncMs } = result;
@@ -113,7 +124,14 @@ function rowsOf({ name }: Shape, result: Result): Row[] {
   console.log(`  ${name}: rsync ${rsync.toFixed(2)} s, restart ${restart.toFixed(2)} s`);
   return [
     atMost(`${name}: sent`, 'MiB', sent, size, 1.2 * size, '1.2 x its size'),
-    atMost(`${name}: down`, 's', down, rsync + restart, 1.3 * rsync + restart, '1.3 x rsync + restart'),
+    atMost(
+      `${name}: down`,
+      's',
+      down,
+      rsync + restart,
+      1.3 * rsync + restart,
+      '1.3 x rsync + restart',
+    ),
   ];
 }
 

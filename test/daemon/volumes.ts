@@ -161,13 +161,22 @@ test('the node with the data writes backups into an S3-compatible store, and res
   t.regex(failed.stderr, /s3:\/\/backups\/other\.tar: NoSuchKey/);
   // Errors keep their cause, also in the middle of a stream.
   const cut = join(one.directory, 'cut.tar.gz');
-  const script = 'head -c 300000 /dev/urandom >big; tar -cz big | head -c 200000 >cut.tar.gz';
+  const script =
+    'head -c 300000 /dev/urandom >big; tar -czf cut.tar.gz big; truncate -s 200000 cut.tar.gz';
   sh(one.directory, script);
   await t.throwsAsync(tsctl('volume', 'restore', 'db', cut), {
     message: /cut\.tar\.gz is cut off or damaged: unexpected end of file/,
   });
   await tsctl('volume', 'create', '--backup-every', '1h', '--backup-to', 'host1:/proc/nope', 'web');
-  await tsctl('service', 'create', '--name', 'web', '--mount', 'source=web,target=/data', 'busybox');
+  await tsctl(
+    'service',
+    'create',
+    '--name',
+    'web',
+    '--mount',
+    'source=web,target=/data',
+    'busybox',
+  );
   const error = await poll('the backup has failed', async () => {
     const text = await tsctl('volume', 'inspect', '--pretty', 'web');
     return /^Backup error: +(.*)$/m.exec(text)?.[1];

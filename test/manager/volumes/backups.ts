@@ -1,5 +1,5 @@
 import test from 'ava';
-import { seededRandom, silentLogger, silentMetrics } from '#lib';
+import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
 import { Volume, VolumeBackup, VolumeBackupPolicy, VolumeSpec } from '#proto';
 import { VolumeBackups, backupDueMs } from '#manager/volumes/volume-backups';
 import { makeTestStore } from '#test/_support/test-store';
@@ -26,8 +26,10 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   const { store } = makeTestStore({ clock });
   const made: number[] = [];
   let isBroken = false;
+  let busyCount = 0;
   const transfers = {
     backup(_: Volume, atMs: number): Promise<number> {
+      if (busyCount-- > 0) return Promise.reject(new ClusterError('UNAVAILABLE', 'a task started'));
       made.push(atMs);
       return isBroken ? Promise.reject(new Error('disk full')) : Promise.resolve(7);
     },
@@ -60,4 +62,8 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   await clock.advance(300_000);
   t.is(made.length, 3);
   t.like(last(), { atMs: made[2], error: '' });
+  busyCount = 2;
+  await clock.advance(hourMs + 10_000);
+  t.is(made.length, 4, 'a busy volume is tried again at once');
+  t.like(last(), { atMs: made[3], error: '' });
 });
