@@ -383,7 +383,13 @@ test('a volume that must exist but is on no node causes a warning', async (t) =>
   const description = NodeDescription.create({ volumes: ['data'] });
   await own.store.update((tx) => tx.create('node', { ...aReadyNode('n1', 'host1'), description }));
   const mounts = ['data', 'pki'].map((source) =>
-    Mount.create({ kind: MountKind.VOLUME, source, target: `/${source}`, isExisting: true }),
+    Mount.create({
+      kind: MountKind.VOLUME,
+      source,
+      target: `/${source}`,
+      isExisting: true,
+      isShared: true,
+    }),
   );
   const spec = withContainer({ mounts });
   const { warnings } = await own.control.createService({ spec, isImageUnresolved: true }, call);
