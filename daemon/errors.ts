@@ -1,6 +1,5 @@
 import { ClusterError } from '#lib';
-import { leftDataWarnings, onlyCopiesText } from '#manager/volumes/node-data';
-import { NodeRole } from '#proto';
+import { NodeRole, leftDataWarnings, onlyCopiesText } from '#proto';
 import type { NodeData } from '#proto';
 import type { Handlers } from '#proto';
 import type { MemberPart } from './interfaces.ts';

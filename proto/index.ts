@@ -40,6 +40,7 @@ export {
 export type { RestartConfig } from './restart-policy.ts';
 export { toFields, toJson } from './json.ts';
 export { defaultRegistry, registryName } from './registry-name.ts';
+export { leftDataWarnings, onlyCopiesText } from './node-data.ts';
 export { askingContainers, forbiddenOn } from './node-allowances.ts';
 export type { Allowances } from './node-allowances.ts';
 export {

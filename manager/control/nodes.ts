@@ -13,6 +13,8 @@ import {
   TaskState,
   TaskStatus,
   UpdateNodeResponse,
+  leftDataWarnings,
+  onlyCopiesText,
 } from '#proto';
 import type {
   GetNodeRequest,
@@ -35,7 +37,7 @@ import {
 import { mayFollow } from '../tasks/task-transitions.ts';
 import type { WriteTransaction } from '../store/types.ts';
 import { requireManagerVersion } from '../store/version-gate.ts';
-import { leftDataWarnings, nodeDataOf, onlyCopiesText } from '../volumes/node-data.ts';
+import { nodeDataOf } from '../volumes/node-data.ts';
 import { clusterOf } from './cluster.ts';
 import { committed } from './committed.ts';
 import { withManagerStatus } from './manager-status.ts';
