@@ -8,7 +8,7 @@ import type { ListOptions } from '../output/list.ts';
 import { ago } from '../output/units.ts';
 import { listStacks } from '../stack/list-stacks.ts';
 import { listStackRevisions } from '../stack/revisions.ts';
-import { stateText } from '../stack/states.ts';
+import { stackStateText } from '../stack/states.ts';
 
 interface Row {
   readonly stack: Stack;
@@ -39,7 +39,7 @@ export const command: CommandModule = {
           stack.name,
           String(stack.revision),
           ago(nowMs, info.createdAtMs),
-          stateText(stack.status),
+          stackStateText(stack),
           `${chart.name}-${chart.version}`,
           chart.appVersion,
         ],

@@ -1,10 +1,11 @@
-import { hasCode, messageOf } from '#lib';
+import { ClusterError, hasCode, messageOf } from '#lib';
 import type { Ms } from '#lib';
-import { ControlService, ExecStart, JobConfig, terminalLabel } from '#proto';
+import { ControlService, ExecStart, JobConfig, Service, terminalLabel } from '#proto';
 import type { ServiceSpec, TerminalSize } from '#proto';
 import type { Cli } from '../cli.ts';
 import { UsageError } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
+import { listTasks } from '../client/lists.ts';
 import type { CommandModule } from '../command.ts';
 import { attach } from '../exec/attach.ts';
 import { awaitTask } from '../exec/await-task.ts';
@@ -16,13 +17,15 @@ import { addServiceFlags } from '../service/flags/service-flags.ts';
 import { awaitRemoval } from '../service/progress/await-removal.ts';
 import { withTimeout } from '../service/progress/wait-flags.ts';
 import { specFromFlags } from '../service/spec/create-spec.ts';
-import { editContainer } from '../service/spec/edit.ts';
+import { containerOf, editContainer } from '../service/spec/edit.ts';
+import { modelTask, oneOffSpec } from '../service/spec/one-off-spec.ts';
 
 interface Options {
   readonly interactive?: boolean;
   readonly tty?: boolean;
   readonly detach?: boolean;
   readonly rm?: boolean;
+  readonly like?: string;
   readonly envFile?: readonly string[];
   readonly withRegistryAuth?: boolean;
 }
@@ -34,31 +37,46 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description("The task runs as a job. Exits with the command's exit code.")
-      .argument('<IMAGE>', 'image to run')
+      .argument('<IMAGE>', 'image to run; omitted with --like')
       .argument('[CMD...]', "command to run instead of the image's default")
       .passThroughOptions()
       .option('-i, --interactive', 'attach standard input')
       .option('-d, --detach', 'run the job in the background and print its ID')
       .option('--rm', 'automatically remove the job when it exits')
+      .option(
+        '--like <service>',
+        'use the image, environment, secrets, configs, networks and volumes of a service, or of its replica SERVICE.N; implies --rm',
+      )
       .option('--name <name>', 'name of the job (default: generated)')
       .option('--env-file <file>', 'read environment variables from a file (repeatable)', collect)
       .option('--with-registry-auth', 'send local registry credentials to the nodes');
     addServiceFlags(command, 'create');
+    // The action reports a missing command.
+    command.on('option:like', () => command.registeredArguments[0]?.argOptional());
     addExamples(command, [
       'tsctl run --rm -it busybox sh',
       'tsctl run --rm --network backend postgres pg_dump -h db shop > shop.sql',
       'tsctl run -d --name import -e LEVEL=debug app:2 import --all',
+      '# A command with the settings and volumes of a service, next to its running tasks',
+      'tsctl run --like shop_web ./manage.py migrate',
     ]);
-    command.action(async (image: string, args: readonly string[], options: Options) => {
+    command.action(async (first: string | undefined, rest: readonly string[], flags: Options) => {
+      if (first === undefined)
+        throw new UsageError("--like needs a command: the service's own would run a second time on the same data");
+      const options = flags.like === undefined ? flags : { ...flags, rm: true };
       const streams = await cli.streams();
       const hasTerminal = options.tty === true;
       if (hasTerminal && options.interactive === true && !streams.isInputTerminal)
         throw new UsageError('standard input is not a terminal: omit -t');
-      const given = await specOf(cli, image, args, options);
+      const like = options.like === undefined ? undefined : await findLike(await cli.connect(), options.like);
+      const given =
+        like === undefined
+          ? await specOf(cli, first, rest, options)
+          : await specOf(cli, containerOf(like.spec).image, [first, ...rest], options, like.spec);
       const isShown = hasTerminal && options.detach !== true;
       const spec = isShown ? withTerminal(given, streams.size()) : given;
       const connection = await cli.connect();
-      const { service, warnings } = await connection.call(ControlService.createService, { spec });
+      const { service, warnings } = await connection.call(ControlService.createService, { spec, like: like?.id });
       for (const warning of warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
       const id = service?.id ?? '';
       if (options.detach === true) cli.terminal.out(`${id}\n`);
@@ -67,16 +85,31 @@ export const command: CommandModule = {
   },
 };
 
+/** `ref`: a service, or SERVICE.SLOT. Service names have no dots. */
+async function findLike(
+  connection: Connection,
+  ref: string,
+): Promise<{ readonly id: string; readonly spec: ServiceSpec }> {
+  const [, name = ref, number] = /^(.+)\.([1-9]\d*)$/.exec(ref) ?? [];
+  const slot = number === undefined ? undefined : Number(number);
+  const { service = Service.create() } = await connection.call(ControlService.getService, { ref: name });
+  const task = modelTask(await listTasks(connection, { serviceRef: service.id, includeHistory: true }), slot);
+  if (task === undefined && slot !== undefined)
+    throw new ClusterError('NOT_FOUND', `service ${name} has no replica ${slot}: see 'tsctl service ps ${name}'`);
+  return { id: service.id, spec: oneOffSpec(service, task ?? { slot: 1, nodeId: '' }) };
+}
+
 async function specOf(
   cli: Cli,
   image: string,
   args: readonly string[],
   options: Options,
+  base?: ServiceSpec,
 ): Promise<ServiceSpec> {
   const texts = await readInputs(cli, '--env-file', options.envFile ?? []);
   const sources = { env: cli.env, readFile: (path: string) => texts.get(path) ?? '' };
   const flags = { ...options, mode: 'replicated-job' };
-  const spec = specFromFlags(image, args, flags, sources);
+  const spec = specFromFlags(image, args, flags, sources, base);
   const job = JobConfig.create({
     backoffLimit: 0,
     ...spec.job,

@@ -1,12 +1,14 @@
+import { Option } from 'commander';
 import type { Cli } from '../cli.ts';
 import type { CommandModule } from '../command.ts';
 import { parseChoice } from '../flags/parse/choice.ts';
 import { parseDuration } from '../flags/parse/duration.ts';
-import { addExamples } from '../flags/shared-flags.ts';
+import { addExamples, collect } from '../flags/shared-flags.ts';
 import { addPlanFlags, isPlanWanted, planDeployment, withPlanCodes } from '../plan/plan-change.ts';
 import type { PlanFlags } from '../plan/plan-change.ts';
 import { withCurrentImages } from '../plan/current-images.ts';
 import { deployStack } from '../stack/deploy-stack.ts';
+import { withOnlyServices } from '../stack/only-services.ts';
 import { addProjectFlags, readStack } from '../stack/read-stack.ts';
 import type { ProjectFlags, ReadStack } from '../stack/read-stack.ts';
 import { withLogins } from '../stack/registry-logins.ts';
@@ -14,6 +16,7 @@ import { withLogins } from '../stack/registry-logins.ts';
 interface Options extends ProjectFlags, PlanFlags {
   readonly build?: boolean;
   readonly detach?: boolean;
+  readonly only?: readonly string[];
   readonly prune?: boolean;
   readonly quiet?: boolean;
   readonly keepFailed?: boolean;
@@ -42,6 +45,11 @@ export const command: CommandModule = {
         '--build',
         "build and push images for all services with 'build', even those that set 'image'",
       )
+      .addOption(
+        new Option('--only <service>', 'deploy only this service, and leave the others as they are (repeatable)')
+          .argParser(collect)
+          .conflicts('prune'),
+      )
       .option('--prune', 'remove services that are no longer in the files')
       .option(
         '--resolve-image <when>',
@@ -64,6 +72,8 @@ export const command: CommandModule = {
       'tsctl stack deploy -c compose.yaml -c production.yaml shop',
       '# Show what would change, and on which nodes new tasks would run',
       'tsctl stack deploy --dry-run shop',
+      '# Deploy one service, without the jobs and services it depends on',
+      'tsctl stack deploy --only web shop',
       '# Remove services that are no longer in the file',
       'tsctl stack deploy --prune -c compose.yaml shop',
     ]);
@@ -80,6 +90,7 @@ async function deploy(cli: Cli, name: string | undefined, options: Options): Pro
     isPruning: options.prune === true,
     keepsFailed: options.keepFailed === true,
     timeoutMs,
+    ...(options.only === undefined ? {} : { isPartial: true }),
   };
   const { spec, fileValues } = await describedStack(cli, name, options);
   const connection = await cli.connect();
@@ -99,10 +110,11 @@ async function describedStack(
   name: string | undefined,
   options: Options,
 ): Promise<ReadStack> {
-  const builds = { isAll: options.build === true, isQuiet: options.quiet === true };
+  const builds = { isAll: options.build === true, isQuiet: options.quiet === true, only: options.only };
   // A saved plan must name the images that it will run.
   const isBuilding = !isPlanWanted(options) || options.planOut !== undefined;
   const read = await readStack(cli, name, options, isBuilding ? builds : undefined);
-  const spec = isBuilding ? read.spec : await withCurrentImages(cli, read, builds.isAll);
+  const whole = isBuilding ? read.spec : await withCurrentImages(cli, read, builds.isAll);
+  const spec = options.only === undefined ? whole : withOnlyServices(whole, options.only);
   return { ...read, spec: options.withRegistryAuth === true ? withLogins(cli, spec) : spec };
 }

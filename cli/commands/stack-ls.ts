@@ -5,7 +5,7 @@ import { printList } from '../output/list.ts';
 import type { ListOptions } from '../output/list.ts';
 import { ago } from '../output/units.ts';
 import { listStacks } from '../stack/list-stacks.ts';
-import { stateText } from '../stack/states.ts';
+import { stackStateText } from '../stack/states.ts';
 
 export const command: CommandModule = {
   configure(command, cli) {
@@ -19,7 +19,7 @@ export const command: CommandModule = {
           stack.name,
           String(services),
           String(stack.revision),
-          stateText(stack.status),
+          stackStateText(stack),
           ago(nowMs, stack.status?.startedAtMs ?? 0),
         ],
         id: ({ stack }) => stack.name,

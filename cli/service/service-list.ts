@@ -82,7 +82,7 @@ export function serviceRow(
     isTruncated ? shortId(service.id) : service.id,
     spec?.name ?? '',
     modeName(spec),
-    `${counts?.running ?? 0}/${counts?.desired ?? 0}${completedWord(service, counts)}${limit}`,
+    `${counts?.running ?? 0}/${counts?.desired ?? 0}${service.isStopped ? ' (stopped)' : completedWord(service, counts)}${limit}`,
     (mainContainer(spec?.name ?? '', spec?.task)?.image ?? '').replace(/@sha256:[0-9a-f]+$/, ''),
     portsOf(service),
   ];

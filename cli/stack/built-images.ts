@@ -2,6 +2,8 @@
 import type { Cli } from '../cli.ts';
 import type { ComposeProject, ComposeService } from '../compose/index.ts';
 import { buildImages, imageOfService } from '../image/build/build-images.ts';
+import { runningKey } from './convert/guests.ts';
+import { fullName } from './only-services.ts';
 
 function withImages(
   project: ComposeProject,
@@ -24,14 +26,25 @@ export interface BuildOptions {
   /** Also build images that have a name, and so may be in a registry. */
   readonly isAll: boolean;
   readonly isQuiet: boolean;
+  /** As given with --only: the images of other services are only named. */
+  readonly only?: readonly string[] | undefined;
+}
+
+/** Whether the container of `key` belongs to a service in `only`. */
+function isSelected(project: ComposeProject, key: string, only: readonly string[]): boolean {
+  const nameOf = (one: string): string => `${project.name}_${one.replaceAll('.', '-')}`;
+  const known = Object.keys(project.services).map(nameOf);
+  return only.some((given) => fullName(project.name, given, known) === nameOf(runningKey(project, key)));
 }
 
 export async function withBuiltImages(
   cli: Cli,
   project: ComposeProject,
-  { isAll, isQuiet }: BuildOptions,
+  { isAll, isQuiet, only }: BuildOptions,
 ): Promise<ComposeProject> {
-  const described = Object.entries(project.services).filter(([, { build }]) => build !== undefined);
+  const described = Object.entries(project.services).filter(
+    ([key, { build }]) => build !== undefined && (only === undefined || isSelected(project, key, only)),
+  );
   const built = described.filter(([, { image }]) => isAll || image === undefined);
   for (const [key, { image = '' }] of described)
     if (!built.some(([other]) => other === key))
@@ -41,7 +54,7 @@ export async function withBuiltImages(
   if (built.length === 0) return project;
   const keys = built.map(([key]) => key);
   const pushed = await buildImages(cli, project, keys, { isQuiet });
-  return withImages(project, (key) => {
+  return withImages(withImageNames(project), (key) => {
     const found = pushed.get(key);
     // Pinning the digest makes every image change update the service.
     return found && `${found.name}@${found.digest}`;

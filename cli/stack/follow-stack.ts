@@ -103,16 +103,17 @@ async function statusOf(
   }
 }
 
-/** The deployment's outcome; undefined after Ctrl-C, which leaves it running. */
-export async function followStack(
+/** Follows these services while `work` runs, which calls `draw` to show their progress. */
+export async function withProgress<T>(
   cli: Cli,
   connection: Connection,
-  deployment: Deployment,
+  names: readonly string[],
   isQuiet: boolean,
-): Promise<FinishedDeployment | undefined> {
+  work: (draw: () => void) => Promise<T>,
+): Promise<T> {
   const stop = new AbortController();
   const signal = AbortSignal.any([stop.signal, cli.signal]);
-  const services = deployment.services.map(
+  const services = names.map(
     (name): Followed => ({ name, feed: { changes: 0, error: undefined }, model: undefined }),
   );
   const show = stackDisplay(cli, isQuiet);
@@ -124,8 +125,23 @@ export async function followStack(
       })),
     );
   const following = services.map((one) => followOne(cli, connection, one, signal));
-  let output: Promise<readonly string[]> | undefined;
   try {
+    return await work(draw);
+  } finally {
+    stop.abort();
+    await Promise.all(following);
+  }
+}
+
+/** The deployment's outcome; undefined after Ctrl-C, which leaves it running. */
+export async function followStack(
+  cli: Cli,
+  connection: Connection,
+  deployment: Deployment,
+  isQuiet: boolean,
+): Promise<FinishedDeployment | undefined> {
+  let output: Promise<readonly string[]> | undefined;
+  const wait = async (draw: () => void): Promise<FinishedDeployment> => {
     for (;;) {
       const status = await statusOf(cli, connection, deployment);
       const { failedTaskId, failedRevision } = status;
@@ -136,6 +152,9 @@ export async function followStack(
       if (status.finishedAtMs > 0) return { status, output: (await output) ?? [] };
       await sleep(cli.clock, pollMs, cli.signal);
     }
+  };
+  try {
+    return await withProgress(cli, connection, deployment.services, isQuiet, wait);
   } catch (error) {
     if (!cli.signal.aborted) throw error;
     const { name } = deployment;
@@ -143,8 +162,5 @@ export async function followStack(
       `\nThe deployment continues in the background.\nUse 'tsctl stack ps ${name}' to check progress.\n`,
     );
     return undefined;
-  } finally {
-    stop.abort();
-    await Promise.all(following);
   }
 }

@@ -27,7 +27,7 @@ function plainDisplay({ terminal }: Cli): Display {
     for (const { name, view } of services) {
       if (view === undefined) continue;
       const errors = view.places.map(({ error }) => error).join('\n');
-      const news = `${view.done}/${view.desired} ${view.waitingFor?.join()} ${errors}`;
+      const news = `${view.done}/${view.desired} ${view.waitingFor?.join()} ${view.endText} ${errors}`;
       if (before.get(name) === news) continue;
       before.set(name, news);
       terminal.out(`${name}  ${progressText(view).replace(/\p{Cc}/gu, ' ')}\n`);

@@ -45,6 +45,6 @@ export async function countTasks(
   }
   const mode = service.spec?.mode;
   const replicas = mode?.kind === 'replicated' ? mode.replicated.replicas : wanted.size;
-  const desired = service.isRemoving ? 0 : replicas;
+  const desired = service.isRemoving || service.isStopped ? 0 : replicas;
   return ServiceCounts.create({ serviceId: service.id, running, desired, completed });
 }

@@ -1,6 +1,7 @@
 import { Availability, MountKind, PublishMode } from '#proto';
 import type { Service, ServiceSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
+import { stoppedNote } from '../tasks/halted.ts';
 import { dataWarnings } from './data-warnings.ts';
 
 /** Warnings about valid specs that probably do not do what was intended; one line each. */
@@ -8,6 +9,7 @@ export function serviceWarnings(tx: ReadTransaction, service: Service): readonly
   const warnings: string[] = [];
   const { spec } = service;
   if (spec === undefined) return warnings;
+  if (service.isStopped) warnings.push(stoppedNote(service));
   const fixed = spec.endpoint?.ports.find(
     ({ publishedPort, mode }) => publishedPort !== 0 && mode === PublishMode.HOST,
   );

@@ -22,7 +22,7 @@ import type {
   UpdateServiceRequest,
 } from '#proto';
 import { checkedServiceSpec, invalid } from '#validation';
-import { digestsAfter, imagesToResolve, unresolvedWarning } from '../images/index.ts';
+import { digestsAfter, imagesToResolve, knownImages, unresolvedWarning } from '../images/index.ts';
 import type { ImageToResolve, ResolvedImages } from '../images/index.ts';
 import { hasFinished, withSkippedRollback } from '../orchestrator/run-once.ts';
 import { reviseService } from '../revisions/index.ts';
@@ -37,6 +37,7 @@ import { findService } from './refs.ts';
 import { countSlice, countTasks } from './service-counts.ts';
 import { requireDependencies } from './service-dependencies.ts';
 import { requireNoServiceConflict } from './service-networks.ts';
+import { isolationWarnings, withLoginOf } from './service-like.ts';
 import { explained, restoredOf } from './revisions.ts';
 import type { Restored } from './revisions.ts';
 import { imageVolumeWarnings } from './data-warnings.ts';
@@ -191,29 +192,34 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
     async createService(request: CreateServiceRequest, context) {
       const given = requireSpec(request.spec);
       const name = given.name === '' ? generateName(options.random) : given.name;
-      const spec = checkedServiceSpec({ ...given, name });
+      const { like } = request;
+      const model = like === undefined ? undefined : await viewLatest(context, (tx) => findService(tx, like));
+      const spec = withLoginOf(model, checkedServiceSpec({ ...given, name }));
       const free = viewLatest(context, (tx) => requireNameFree(tx, name));
       if (free instanceof Promise) await free;
       const images = imagesToResolve({
         spec: spec.task,
-        present: [],
+        present: model === undefined ? [] : knownImages(model),
         isReplacing: true,
       });
       const found = resolve(images, request.isImageUnresolved);
-      const { digests, unknown } = found instanceof Promise ? await found : found;
+      const resolved = found instanceof Promise ? await found : found;
+      const digests = model === undefined ? resolved.digests : digestsAfter(spec.task, model.imageDigests, resolved.digests);
       // Write nothing if the client has cancelled the call in the meantime.
       context.signal.throwIfAborted();
       const result = await store.update((tx) => {
         requireNameFree(tx, name);
-        const resolved = resolveReferences(tx, spec);
-        requireNoServiceConflict(tx, '', resolved);
-        requireDependencies(tx, resolved);
-        const service = newService(newId(options.random), resolved, digests, options.clock.now());
+        const stored = resolveReferences(tx, spec);
+        requireNoServiceConflict(tx, '', stored);
+        requireDependencies(tx, stored);
+        const service = newService(newId(options.random), stored, digests, options.clock.now());
         tx.create('service', service);
         return service.id;
       });
       options.log.info('service created', { serviceId: result.value, service: spec.name });
-      return CreateServiceResponse.create(written(result, unknown));
+      const { service, warnings } = written(result, resolved.unknown);
+      const denied = model === undefined ? [] : store.view((tx) => isolationWarnings(tx, model));
+      return CreateServiceResponse.create({ service, warnings: [...warnings, ...denied] });
     },
 
     async listServices(request: ListServicesRequest, { signal }) {

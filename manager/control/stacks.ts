@@ -1,4 +1,4 @@
-/** Stacks: deploy, roll back, read, remove. */
+/** Stacks: deploy, roll back, stop, start, read, remove. */
 import { ClusterError } from '#lib';
 import {
   DeployStackResponse,
@@ -10,11 +10,15 @@ import {
   Stack,
   StackDeployment,
   StackRevisionInfo,
+  StackRunState,
+  StackRunStateNames,
   StackSpec,
   StackState,
   StackStatus,
+  StartStackResponse,
+  StopStackResponse,
 } from '#proto';
-import type { StackRevision } from '#proto';
+import type { Service, StackRevision } from '#proto';
 import { checkedStack } from '#validation';
 import { unresolvedWarning } from '../images/index.ts';
 import {
@@ -23,6 +27,7 @@ import {
   findStackRevision,
   removeLeftVolumes,
   removeStack,
+  requestRunState,
   requireRevision,
   restoreRevision,
   servicesOfStack,
@@ -42,7 +47,7 @@ import { serviceWarnings } from './service-warnings.ts';
 
 type StackHandlers = Pick<
   ControlHandlers,
-  'deployStack' | 'rollbackStack' | 'listStacks' | 'getStack' | 'listStackRevisions' | 'removeStack'
+  'deployStack' | 'rollbackStack' | 'stopStack' | 'startStack' | 'listStacks' | 'getStack' | 'listStackRevisions' | 'removeStack'
 >;
 
 /** Turns the error for a transaction that does not fit in one log entry into a user-facing message. */
@@ -88,8 +93,20 @@ const noBaselineWarning =
 
 export function stackHandlers(options: ControlOptions, resolve: ResolveImages): StackHandlers {
   const { store, clock, random, log } = options;
+  const requestState = async (ref: string, state: StackRunState): Promise<Stack> => {
+    const result = await store.update((tx) => {
+      const stack = findStack(tx, ref);
+      requestRunState(tx, stack, state, clock.now());
+      return stack.id;
+    });
+    const stack = committed(result, 'stack', result.value);
+    log.info('stack run state requested', { stack: stack.name, state: StackRunStateNames[state] });
+    return stack;
+  };
   return {
     async deployStack(request, { signal }) {
+      if (request.isPartial === true && request.isPruning)
+        throw new ClusterError('INVALID_ARGUMENT', 'is_partial and is_pruning are mutually exclusive');
       await store.readBarrier(signal);
       const given = StackSpec.create(request.spec);
       const spec = checkedStack(store.view((tx) => withKeptFiles(tx, given)));
@@ -108,17 +125,20 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         deployment.hasBaseline = false;
         return explained(name, write());
       });
-      const { stackId, changes, left } = result.value;
+      const { stackId, changes, left, hasStarted } = result.value;
       const stack = committed(result, 'stack', stackId);
       log.info('stack deployed', { stack: name, revision: stack.revision });
       const warnings = store.view((tx) => {
-        const services = servicesOfStack(tx, name);
+        const isDeployed = (one: Service): boolean =>
+          !one.isStopped && (request.isPartial !== true || spec.services.some((given) => given.name === one.spec?.name));
+        const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [
           ...services.flatMap((service) =>
             serviceWarnings(tx, service).map((text) => `${service.spec?.name ?? ''}: ${text}`),
           ),
           ...unknown.map((one) => unresolvedWarning(one, known)),
+          ...(hasStarted ? [`stack ${name} was stopped: the deployment starts it`] : []),
           ...(deployment.hasBaseline ? [] : [noBaselineWarning]),
           ...(request.isPruning ? [] : left).map(
             (one) =>
@@ -148,6 +168,15 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         stack: committed(result, 'stack', stack.id),
         changes,
       });
+    },
+
+    async stopStack({ ref, isRestart }) {
+      const state = isRestart ? StackRunState.RESTARTING : StackRunState.STOPPING;
+      return StopStackResponse.create({ stack: await requestState(ref, state) });
+    },
+
+    async startStack({ ref }) {
+      return StartStackResponse.create({ stack: await requestState(ref, StackRunState.STARTING) });
     },
 
     async listStacks({ afterId }, { signal }) {

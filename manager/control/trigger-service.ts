@@ -2,6 +2,7 @@ import { ClusterError } from '#lib';
 import { TriggerServiceResponse } from '#proto';
 import type { Service, TriggerServiceRequest } from '#proto';
 import { withRequestedRun, whyNotStarted } from '../orchestrator/job-runs.ts';
+import { stoppedNote } from '../tasks/halted.ts';
 import { isJob } from '../tasks/job-config.ts';
 import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
@@ -14,6 +15,7 @@ function triggered(service: Service, run: number, nowMs: number): Service {
   const refused = (why: string): ClusterError => new ClusterError('FAILED_PRECONDITION', why);
   if (!isJob(service)) throw refused(`service ${name} is not a job: only jobs can be triggered`);
   if (service.isRemoving) throw refused(`service ${name} is being removed`);
+  if (service.isStopped) throw refused(stoppedNote(service));
   const last = service.jobStatus?.lastRun ?? 0;
   if (run <= last) return service;
   if (run > last + 1)

@@ -3,10 +3,12 @@ import { ClusterError, assert } from '#lib';
 import type { Ms } from '#lib';
 import { DependencyStatus, Service, ServiceSpec } from '#proto';
 import type { ImageDigest, UpdateStatus } from '#proto';
+import { stackLabel } from '#scheduler';
 import { withJobStatus, withoutRun } from '../orchestrator/job-runs.ts';
 import { hasFinished } from '../orchestrator/run-once.ts';
 import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
+import { stoppedNote } from '../tasks/halted.ts';
 import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { withSpec } from './next-service.ts';
 import { keepCredentials } from './normalise-spec.ts';
@@ -59,6 +61,11 @@ export function specAfter(tx: ReadTransaction, current: Service, given: ServiceS
       'UNIMPLEMENTED',
       `renaming services is not supported: ${old.name} cannot become ${spec.name.slice(0, 63)};` +
         ' create a new service and remove the old one',
+    );
+  if (current.isStopped && spec.labels[stackLabel] !== old.labels[stackLabel])
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `the label ${stackLabel} cannot be changed, because ${stoppedNote(current)}`,
     );
   if (!isSameMode(spec, old))
     throw new ClusterError(

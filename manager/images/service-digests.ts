@@ -1,5 +1,6 @@
 /** The image digests of a service, and when to resolve them again. Pure. */
-import type { ImageDigest, RegistryAuth, TaskSpec } from '#proto';
+import { ImageDigest } from '#proto';
+import type { RegistryAuth, Service, TaskSpec } from '#proto';
 
 export interface ImageToResolve {
   /** As in the spec. */
@@ -36,6 +37,12 @@ export function imagesToResolve(change: SpecChange): readonly ImageToResolve[] {
     return image === updatedImage;
   });
 }
+
+/** The images of a service that are not resolved again: also those that could not be resolved before. */
+export const knownImages = ({ spec, imageDigests }: Service): readonly ImageDigest[] => [
+  ...imageDigests,
+  ...imagesOf(spec?.task).map(({ image }) => ImageDigest.create({ image })),
+];
 
 /** The digests for the images of `spec`: newly resolved ones, or else the current ones. */
 export function digestsAfter(

@@ -71,6 +71,19 @@ export function withoutRun(service: Service, before: Service | undefined, nowMs:
   return { ...job, jobStatus: { ...status, lastRun, nextStartAtMs: 0, runs: [run] } };
 }
 
+/**
+ * The status of a job whose stack starts again. Scheduled starts that were missed are not made up for. An unscheduled job
+ * runs again unless it had completed.
+ */
+export function jobStatusAtStart(service: Service, nowMs: Ms): JobStatus {
+  const status = service.jobStatus ?? JobStatus.create();
+  const schedule = scheduleOf(service.spec);
+  if (schedule === undefined)
+    return status.runs.at(-1)?.state === JobRunState.COMPLETE ? status : withRequestedRun(service, nowMs);
+  const nextStartAtMs = schedule.isSuspended ? 0 : nextStartMs(schedule, nowMs);
+  return { ...status, nextStartAtMs, runs: status.runs.filter((run) => !isActive(run)) };
+}
+
 /** The status with a run that the user has asked for. */
 export function withRequestedRun({ spec, jobStatus }: Service, nowMs: Ms): JobStatus {
   const status = jobStatus ?? JobStatus.create();

@@ -329,7 +329,8 @@ class StackWriter {
       rollback: isReplacing || isNotRun ? rollback : undefined,
     });
     const waiting = isReplacing || isJobSpec(spec) ? waitingForAll(spec) : present.dependencyStatus;
-    const dependencyStatus = rollback === undefined ? waiting : undefined;
+    const wasStopped = present.dependencyStatus?.wasStopped === true;
+    const dependencyStatus = rollback === undefined ? waiting && { ...waiting, wasStopped } : undefined;
     const written = { ...withoutUnusedPorts(next), isRemoving: false, dependencyStatus };
     const revised = isReplacing ? this.#restored(written) : written;
     if (isReplacing && !isNotRun && !isSkipped(revised)) this.#replaced.add(spec.name);

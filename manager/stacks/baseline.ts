@@ -14,8 +14,9 @@ import { isSame } from '../tasks/task-comparer.ts';
 import { updateStateOf } from '../tasks/update-state.ts';
 import { servicesOfStack } from './apply-stack.ts';
 import { leftForRemoval } from './clean-stack.ts';
-import { deployedService } from './deployment-outcome.ts';
+import { deployedService, isInProgress } from './deployment-outcome.ts';
 import { findStackRevision, serviceStateOf } from './stack-revisions.ts';
+import { isStackStopped } from './stop-stack.ts';
 
 const codecs = { network: NetworkSpec, volume: VolumeSpec, secret: SecretSpec, config: SecretSpec };
 export type ObjectType = keyof typeof codecs;
@@ -236,10 +237,12 @@ export function recordBaseline(
   name: string,
   parts: readonly StackSpec[],
 ): () => StackBaseline | undefined {
-  const inherited = inheritedOf(tx, tx.byName('stack', name));
+  const stack = tx.byName('stack', name);
+  const inherited = inheritedOf(tx, stack);
   if (inherited === undefined || !isKnownToAll(tx, 'StackRevision.baseline'))
     return () => undefined;
   const services = recordServices(tx, name, inherited.services);
   const objects = recordObjects(tx, parts, inherited.objects);
-  return () => ({ ...inherited, services: services(), objects: objects() });
+  const wasStopped = isStackStopped(stack) || (stack !== undefined && isInProgress(stack) && inherited.wasStopped);
+  return () => ({ ...inherited, wasStopped, services: services(), objects: objects() });
 }

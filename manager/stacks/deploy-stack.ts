@@ -6,6 +6,7 @@ import {
   StackChange,
   StackChangeKind,
   StackDeployment,
+  StackRunState,
   StackState,
   StackStatus,
 } from '#proto';
@@ -23,9 +24,11 @@ import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { recordBaseline } from './baseline.ts';
 import { leftByRollback } from './clean-stack.ts';
+import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
 import { requireNoRenamedWriter } from './renamed-writers.ts';
 import { serviceDigests } from './stack-images.ts';
-import { addRevision, findStackRevision, isSameContent, revisionNow } from './stack-revisions.ts';
+import { addRevision, findStackRevision, isSameContent } from './stack-revisions.ts';
+import { runStateOf, startService, stoppedOf } from './stop-stack.ts';
 
 export interface Deployment {
   /** As returned by `checkedStack`. */
@@ -36,6 +39,8 @@ export interface Deployment {
   readonly revision?: number | undefined;
   readonly isPruning: boolean;
   readonly keepsFailed: boolean;
+  /** `spec` has only some of the stack's objects. */
+  readonly isPartial?: boolean | undefined;
   /** 0 = none. */
   readonly timeoutMs: Ms;
   /** False for a deployment that is too large to record what it replaces. */
@@ -47,6 +52,8 @@ export interface Deployed {
   readonly changes: readonly StackChange[];
   /** Services that are no longer in the spec, but are kept. */
   readonly left: readonly string[];
+  /** Whether it has started services that were stopped. */
+  readonly hasStarted: boolean;
 }
 
 /** STALE_VERSION unless the stack still has the revision that a change is based on; undefined = any. */
@@ -127,7 +134,8 @@ export function deployStack(
   const known = tx.byName('stack', spec.name);
   if (known !== undefined) requireDeployable(known, deployment.revision);
   const services = servicesOfStack(tx, spec.name);
-  const names = new Set(spec.services.map(({ name }) => name.toLowerCase()));
+  const base = deployment.isPartial === true ? baseRevision(tx, known) : undefined;
+  const names = new Set(mergedSpec(base, spec).services.map(({ name }) => name.toLowerCase()));
   const left = services.filter(
     (one) => !one.isRemoving && !names.has((one.spec?.name ?? '').toLowerCase()),
   );
@@ -136,10 +144,13 @@ export function deployStack(
     ...left.map((one) => one.spec?.name ?? '').filter(isLeft),
     ...(isPruning ? withPortConflicts(left, spec.services) : []),
   ]);
-  const staying = left.filter((one) => !removed.has(one.spec?.name ?? ''));
-  requireNoRenamedWriter(tx, spec.services, staying);
+  // A partial deployment does not tell which services are still in the files.
+  const staying = (base === undefined ? left : services).filter(
+    ({ spec: { name = '' } = {}, isRemoving }) => !isRemoving && !removed.has(name) && !spec.services.some((one) => one.name === name),
+  );
+  requireNoRenamedWriter(tx, spec.services, staying, base !== undefined);
   const baselineNow = recordBaseline(tx, spec.name, [spec]);
-  const changes = applyStack(
+  const applied = applyStack(
     tx,
     {
       spec,
@@ -149,6 +160,13 @@ export function deployStack(
     },
     surroundings,
   );
+  const started = stoppedOf(tx, spec.name).filter(({ id }) => !isPruning || !left.some((one) => one.id === id));
+  for (const service of started) startService(tx, service, nowMs);
+  const hasStarted = started.length > 0;
+  const changes = applied.map((change) => {
+    const isStarted = change.type === 'service' && started.some((one) => one.spec?.name === change.name);
+    return isStarted ? { ...change, kind: StackChangeKind.UPDATED } : change;
+  });
   const leftNames = left.map((one) => one.spec?.name ?? '').filter((name) => !removed.has(name));
   const options = StackDeployment.create({
     isPruning,
@@ -162,27 +180,27 @@ export function deployStack(
       StackChange.create({ kind: StackChangeKind.REMOVED, type: 'service', name }),
     ),
   ];
-  if (known !== undefined && isUnchanged) {
+  if (known !== undefined && isUnchanged && runStateOf(known) === StackRunState.STARTED) {
     const isDone = known.status?.state === StackState.DEPLOYED;
     const isGoing = isDone || known.status?.state === StackState.DEPLOYING;
     const present = findStackRevision(tx, known, known.revision);
-    if (isGoing && isSameContent(present, revisionNow(tx, known.id, known.revision, spec))) {
+    if (isGoing && isSameContent(present, mergedRevision(tx, known, base, spec))) {
       const { deployment: before } = known;
       const isCleaning = isDone && (isPruning || before?.isCleaning === true);
       const next = isPruning || before === undefined || !isDone ? options : before;
       tx.update('stack', { ...known, deployment: { ...next, isCleaning } });
       if (isPruning && present.keepsLeft)
         tx.update('stackRevision', { ...present, keepsLeft: false });
-      return { stackId: known.id, changes: reported, left: leftNames };
+      return { stackId: known.id, changes: reported, left: leftNames, hasStarted };
     }
   }
   const stackId = known?.id ?? newId(random);
   if (known === undefined) tx.create('stack', Stack.create({ id: stackId, name: spec.name }));
   const present = tx.get('stack', stackId) ?? Stack.create();
-  const revision = revisionNow(tx, stackId, present.revision + 1, spec);
+  const revision = mergedRevision(tx, { id: stackId, revision: present.revision + 1 }, base, spec);
   writeStack(
     tx,
-    present,
+    { ...present, runStatus: undefined },
     {
       ...revision,
       keepsLeft: !isPruning,
@@ -193,5 +211,5 @@ export function deployStack(
       deployment: options,
     },
   );
-  return { stackId, changes: reported, left: leftNames };
+  return { stackId, changes: reported, left: leftNames, hasStarted };
 }

@@ -9,3 +9,4 @@ export { restoreRevision } from './restore-stack.ts';
 export { stackImagesToResolve } from './stack-images.ts';
 export { StackLoop } from './stack-loop.ts';
 export { contentOf, findStackRevision, stackRevisions } from './stack-revisions.ts';
+export { requestRunState } from './stop-stack.ts';

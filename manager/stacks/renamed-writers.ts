@@ -13,6 +13,7 @@ export function requireNoRenamedWriter(
   tx: ReadTransaction,
   specs: readonly ServiceSpec[],
   left: readonly Service[],
+  isPartial: boolean,
 ): void {
   /** Values are sources. Services that share a volume on purpose seldom have the same image and target. */
   const writesOf = (spec: ServiceSpec | undefined): ReadonlyMap<string, string> => {
@@ -31,8 +32,8 @@ export function requireNoRenamedWriter(
       const name = old.spec?.name ?? old.id;
       throw new ClusterError(
         'FAILED_PRECONDITION',
-        `service ${next.name} would write to ${source} while ${name}, which is no longer in the stack, still does:` +
-          ` run 'tsctl service rm ${name}' first, or declare the volume shared`,
+        `service ${next.name} would write to ${source} while ${name}, which is ${isPartial ? 'not being deployed' : 'no longer in the stack'}, still does:` +
+          ` run 'tsctl service rm ${name}' first, ${isPartial ? 'deploy all services, ' : ''}or declare the volume shared`,
       );
     }
 }

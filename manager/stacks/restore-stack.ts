@@ -1,6 +1,6 @@
 /** Rollbacks of stacks, each in one transaction: undoes the current deployment, or restores an earlier revision. */
 import { ClusterError } from '#lib';
-import { StackServiceState, StackSpec, StackState } from '#proto';
+import { StackRunState, StackServiceState, StackSpec, StackState } from '#proto';
 import { UpdateState, UpdateStatus } from '#proto';
 import type { ServiceSpec, Stack, StackChange, StackRevision, StackSecret } from '#proto';
 import type { FileKind } from '../control/refs.ts';
@@ -24,6 +24,7 @@ import {
   specsSince,
   stackRevisions,
 } from './stack-revisions.ts';
+import { isStackStopped, stopServices, withRunState } from './stop-stack.ts';
 import { undoDeployment } from './undo-deployment.ts';
 import type { RestoredService } from './undo-deployment.ts';
 
@@ -220,7 +221,10 @@ export function undoFailure(
       : { parts: StackSpec.create(), services: undone.services, removed: undone.added.services };
   write(tx, stack, restoration, { number: earlier.number, failed }, surroundings);
   const revision = revisionAfter(tx, stack, earlier, restoration.services);
-  writeStack(tx, stack, { ...revision, undone: undone?.added }, next);
+  const wasStopped = present.baseline?.wasStopped === true;
+  if (wasStopped) stopServices(tx, stack.name);
+  const restored = wasStopped ? withRunState(stack, StackRunState.STOPPING, surroundings.nowMs) : stack;
+  writeStack(tx, restored, { ...revision, undone: undone?.added }, next);
 }
 
 /** As `undoFailure`, for a stack that has no revision to return to. Its objects may be older than it. */
@@ -287,6 +291,7 @@ export function restoreRevision(
           removed: undone.added.services,
         };
   const changes = write(tx, stack, restoration, { number }, surroundings);
+  if (isStackStopped(stack)) stopServices(tx, stack.name);
   const revision = revisionAfter(tx, stack, earlier, restoration.services);
   writeStack(tx, stack, { ...revision, baseline: baselineNow(), undone: undone?.added }, next);
   return { number, changes: [...(undone?.changes ?? []), ...changes] };

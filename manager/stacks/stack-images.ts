@@ -1,12 +1,8 @@
 /** The image digests of a stack's services. An image has the same digest in the whole stack until it is updated. */
-import { ImageDigest } from '#proto';
-import type { Service, ServiceSpec, TaskSpec } from '#proto';
+import type { ImageDigest, Service, ServiceSpec } from '#proto';
 import { keepCredentials } from '../control/normalise-spec.ts';
-import { digestsAfter, imagesToResolve } from '../images/index.ts';
+import { digestsAfter, imagesToResolve, knownImages } from '../images/index.ts';
 import type { ImageToResolve } from '../images/index.ts';
-
-const namesOf = (task: TaskSpec | undefined): readonly string[] =>
-  [...(task?.containers ?? []), ...(task?.initContainers ?? [])].map(({ image }) => image);
 
 /** The images that are new to the stack; all images with `isImageUpdated`. `present`: its services. */
 export function stackImagesToResolve(
@@ -15,12 +11,7 @@ export function stackImagesToResolve(
   isImageUpdated: boolean,
 ): readonly ImageToResolve[] {
   // Images that could not be resolved before do not get a digest now: that would replace their tasks.
-  const known = isImageUpdated
-    ? []
-    : present.flatMap(({ imageDigests, spec }) => [
-        ...imageDigests,
-        ...namesOf(spec?.task).map((image) => ImageDigest.create({ image })),
-      ]);
+  const known = isImageUpdated ? [] : present.flatMap(knownImages);
   const found = new Map<string, ImageToResolve>();
   for (const spec of services) {
     const before = present.find((one) => one.spec?.name === spec.name)?.spec;

@@ -1,6 +1,6 @@
 /**
- * Tracks stack deployments to completion, rolls back those that fail, and removes objects a stack no longer needs.
- * Everything it needs is in the store, so a new leader continues where the old one stopped.
+ * Tracks stack deployments to completion, rolls back those that fail, removes objects a stack no longer needs, and stops and
+ * starts stacks. Everything it needs is in the store, so a new leader continues where the old one stopped.
  */
 import { ClusterError, Pacer, durationBuckets, messageOf } from '#lib';
 import type { Counter, Histogram, Ms } from '#lib';
@@ -17,6 +17,7 @@ import type { Verdict } from './deployment-outcome.ts';
 import { giveUp, rollBack, succeed } from './settle-stack.ts';
 import type { Failure } from './settle-stack.ts';
 import { findStackRevision } from './stack-revisions.ts';
+import { isStoppingOrStarting, nextRunStep, takeRunStep } from './stop-stack.ts';
 
 const isCleaning = ({ status, deployment }: Stack): boolean =>
   status?.state === StackState.REMOVING ||
@@ -102,17 +103,20 @@ export class StackLoop implements LeaderLoop {
   async #pass(signal: AbortSignal): Promise<Ms> {
     const { store, clock } = this.#options;
     const image = store.readSnapshot();
-    const open = [...image.list('stack')].filter((one) => isInProgress(one) || isCleaning(one));
+    const open = [...image.list('stack')].filter((one) => isInProgress(one) || isCleaning(one) || isStoppingOrStarting(one));
     this.#open = new Set(open.map(({ name }) => name));
     const pacer = new Pacer(clock, { itemsMax: 1, bytesMax: Infinity });
     let costMs = 0;
     for (const stack of open) {
       const startedAtMs = clock.monotonic();
       const verdict = this.#judge(image, stack);
+      const step = isStoppingOrStarting(stack) ? nextRunStep(image, stack, clock.now()) : undefined;
       costMs += clock.monotonic() - startedAtMs;
       if (verdict?.kind === 'under-way') this.#loop.triggerAt(verdict.recheckAtMs);
       else if (verdict !== undefined) await this.#settle(stack, verdict);
       if (isCleaning(stack)) await this.#clean(stack);
+      if (step?.kind === 'wait') this.#loop.triggerAt(step.recheckAtMs);
+      else if (step !== undefined) await this.#takeRunStep(stack);
       if (pacer.shouldYield()) await pacer.yield(signal);
     }
     return costMs;
@@ -170,6 +174,14 @@ export class StackLoop implements LeaderLoop {
       if (error instanceof ClusterError) onRefused(error.message);
       throw error;
     }
+  }
+
+  async #takeRunStep({ id }: Stack): Promise<void> {
+    const { store, clock } = this.#options;
+    await store.update((tx) => {
+      const stack = tx.get('stack', id);
+      if (stack !== undefined && isStoppingOrStarting(stack)) takeRunStep(tx, stack, clock.now());
+    });
   }
 
   async #clean({ id }: Stack): Promise<void> {

@@ -49,6 +49,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'StoreAction.stack': 2,
   'StoreAction.stackRevision': 2,
   'ServiceSpec.dependsOn': 2,
+  'Stack.runStatus': 3,
   'Service.isStopped': 3,
   'DependencyStatus.wasStopped': 3,
   'ContainerSpec.postStart': 2,

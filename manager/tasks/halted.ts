@@ -1,5 +1,6 @@
 /** Services that have no tasks, whatever their spec says. */
 import type { Service } from '#proto';
+import { stackLabel } from '#scheduler';
 import { isWaiting } from './dependencies.ts';
 
 /** Whether it runs once, and has already run with its current spec. */
@@ -10,4 +11,10 @@ export const isSkipped = ({ skippedVersion, specVersion }: Service): boolean =>
 export function isHalted(service: Service): boolean {
   if (service.isStopped || isSkipped(service)) return true;
   return service.dependencyStatus?.wasStopped === true && isWaiting(service);
+}
+
+/** For users: why a stopped service has no tasks. */
+export function stoppedNote({ spec }: Service): string {
+  const stack = spec?.labels[stackLabel] ?? '';
+  return `stack ${stack} is stopped: the service gets no tasks until 'tsctl stack start ${stack}'`;
 }

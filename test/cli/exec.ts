@@ -14,7 +14,9 @@ import { ClusterError } from '#lib';
 import { ControlService, CreateServiceResponse, ExecExit, ExecOutput, ExecStarted } from '#proto';
 import { ListTasksResponse, Service, Task, TaskState, TaskStatus, TerminalSize } from '#proto';
 import { WatchEvent, WatchEventKind, WatchResponse } from '#proto';
-import type { ExecInput, ExecStart } from '#proto';
+import { ContainerSpec, EndpointSpec, FileReference, GetServiceResponse, Mount, MountKind } from '#proto';
+import { NetworkAttachmentConfig, Placement, PortConfig, ServiceSpec, TaskSpec } from '#proto';
+import type { CreateServiceRequest, ExecInput, ExecStart } from '#proto';
 import { parseCopy } from '#cli/exec/copy-argument';
 import type { StandardStreams } from '#cli/exec/streams';
 import { FakeDaemon, tsctl } from '../_support/fake-cli.ts';
@@ -250,4 +252,63 @@ test('run --rm keeps the exit code of the command and warns if the removal of th
   const { code, err } = await tsctl(daemon, ['run', '--rm', 'app:2'], fakeStreams());
   t.is(code, 3);
   t.regex(err, /^tsctl: warning: job s1 may not be removed yet: no access/);
+});
+
+test("run --like has a replica's data and settings, but none of the service's traffic", async (t) => {
+  const { daemon } = daemonOf(out(started), out(exit(3)));
+  const container = ContainerSpec.create({
+    image: 'db:1',
+    args: ['serve'],
+    env: ['A=1', 'B={{.Service.Name}} on {{.Node.Hostname}}'],
+    labels: { route: 'db' },
+    secrets: [FileReference.create({ source: 'key' })],
+    mounts: [
+      Mount.create({ kind: MountKind.CLUSTER, source: '{{.Service.Name}}-{{.Task.Slot}}', target: '/data' }),
+      Mount.create({ kind: MountKind.BIND, source: '/srv', target: '/srv' }),
+    ],
+  });
+  const spec = ServiceSpec.create({
+    name: 'db',
+    labels: { 'com.docker.stack.namespace': 'shop' },
+    endpoint: EndpointSpec.create({ ports: [PortConfig.create({ targetPort: 5432 })] }),
+    task: TaskSpec.create({
+      containers: [container],
+      networks: [NetworkAttachmentConfig.create({ network: 'n1', aliases: ['db'], addresses: ['10.0.0.9'] })],
+      placement: Placement.create({ replicasMaxPerNode: 1 }),
+    }),
+  });
+  const status = TaskStatus.create({ state: TaskState.RUNNING });
+  const tasks = [3, 2].map((slot) => Task.create({ id: `t${slot}`, slot, nodeId: `node${slot}`, status }));
+  const created: CreateServiceRequest[] = [];
+  daemon
+    .on(ControlService.getService, () => GetServiceResponse.create({ service: Service.create({ id: 's0', spec }) }))
+    .on(ControlService.createService, (request) => {
+      created.push(request);
+      return CreateServiceResponse.create({ service: Service.create({ id: 's1' }) });
+    })
+    .on(ControlService.listTasks, () => ListTasksResponse.create({ tasks }))
+    .on(ControlService.removeService, () => {
+      throw new ClusterError('NOT_FOUND', 'it has removed itself');
+    });
+  const run = (...line: readonly string[]) => tsctl(daemon, ['run', '--like', ...line], fakeStreams());
+  t.is((await run('db', '-e', 'A=2', 'dump', '-a')).code, 3);
+  t.like(daemon.requests.at(-1), { path: '/tessera.v1.Control/RemoveService', request: { ref: 's1' } });
+  const { like, spec: job } = created[0] ?? {};
+  t.deepEqual([like, job?.labels, job?.endpoint], ['s0', {}, undefined]);
+  t.deepEqual(job?.task?.networks, [NetworkAttachmentConfig.create({ network: 'n1' })]);
+  t.deepEqual(job?.task?.placement, Placement.create({ constraints: ['node.id==node2'] }));
+  t.deepEqual(job?.task?.containers[0]?.labels, {});
+  t.like(job?.task?.containers[0], {
+    image: 'db:1',
+    args: ['dump', '-a'],
+    env: ['A=2', 'B=db on {{.Node.Hostname}}'],
+    secrets: [{ source: 'key' }],
+    mounts: [{ source: 'db-2' }, { source: '/srv' }],
+    health: { test: { kind: 'isDisabled' } },
+  });
+  await run('db.3', 'dump');
+  t.is(created[1]?.spec?.task?.containers[0]?.mounts[0]?.source, 'db-3');
+  t.regex((await run('db.1', 'dump')).err, /service db has no replica 1/);
+  t.regex((await run('db')).err, /--like needs a command/);
+  t.is(created.length, 2);
 });

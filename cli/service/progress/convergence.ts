@@ -11,6 +11,7 @@ import type { ConvergenceView, PlaceView } from './outcome.ts';
 /** Whether it still counts for its slot. */
 const isMember = (task: Task): boolean => task.desiredState < TaskState.REMOVE;
 const isOver = (task: Task): boolean => (task.status?.state ?? 0) >= TaskState.COMPLETE;
+const hasEnded = (task: Task): boolean => isOver(task) || task.nodeId === '';
 
 export interface ConvergenceOptions {
   /** The requested change is a rollback. */
@@ -88,7 +89,7 @@ export class Convergence {
   }
 
   #viewOf(service: Service): ConvergenceView {
-    if (service.isStopped) return withoutTasks('stopped with its stack');
+    if (service.isStopped) return withoutTasks(this.#tasks.values().every(hasEnded) ? 'stopped' : 'stopping');
     if (service.skippedVersion > 0 && service.skippedVersion === service.specVersion)
       return withoutTasks('has already run');
     if (service.jobStatus !== undefined) {

@@ -2,7 +2,7 @@ import { ContainerSpec, GlobalJobMode, GlobalMode, ReplicatedJobMode } from '#pr
 import { ReplicatedMode, ServiceSpec, TaskSpec } from '#proto';
 import { parseEnvFile } from '../../flags/parse/env-file.ts';
 import { parseChoice } from '../../flags/parse/choice.ts';
-import { editContainer } from './edit.ts';
+import { containerOf, editContainer } from './edit.ts';
 import { addLists } from '../flags/lists.ts';
 import { applySettings, textOf } from '../flags/settings.ts';
 import type { Flags } from '../flags/settings.ts';
@@ -26,17 +26,19 @@ const modes = {
 
 /**
  * The spec for the flags of `service create`, with API defaults for all others. Usage errors name the flag and value.
+ * `base`: a spec with one container that the flags add to.
  */
 export function specFromFlags(
   image: string,
   args: readonly string[],
   flags: Flags,
   sources: Sources,
+  base?: ServiceSpec,
 ): ServiceSpec {
   const mode = parseChoice('--mode', textOf(flags, 'mode') ?? 'replicated', modes);
   const empty = ServiceSpec.create({
     name: textOf(flags, 'name') ?? '',
-    task: TaskSpec.create({ containers: [ContainerSpec.create({ image, args })] }),
+    task: TaskSpec.create({ ...base?.task, containers: [ContainerSpec.create({ ...base?.task?.containers[0], image, args })] }),
     mode,
   });
   const filed = addEnvFiles(empty, flags, sources);
@@ -47,8 +49,8 @@ export function specFromFlags(
 function addEnvFiles(spec: ServiceSpec, flags: Flags, sources: Sources): ServiceSpec {
   const paths = (flags['envFile'] ?? []) as readonly string[];
   const env = paths.flatMap((path) => parseEnvFile(path, sources.readFile(path), sources.env));
-  const last = new Map(env.map((line) => [line.split('=')[0], line]));
-  return last.size === 0
+  const last = new Map([...containerOf(spec).env, ...env].map((line) => [line.split('=')[0], line]));
+  return env.length === 0
     ? spec
     : editContainer(spec, (container) => ({ ...container, env: [...last.values()] }));
 }

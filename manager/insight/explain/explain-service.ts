@@ -9,6 +9,7 @@ import {
 import type { PlacementExplanation, Service, Task } from '#proto';
 import { explainInSlices } from '#scheduler';
 import { judgeGlobal } from '../../orchestrator/global.ts';
+import { isHalted, isSkipped, stoppedNote } from '../../tasks/halted.ts';
 import { isJob } from '../../tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../../tasks/service-config.ts';
 import { bySuccession, slotKeyOf } from '../../tasks/slot.ts';
@@ -38,7 +39,7 @@ export async function explainService(
   snapshot: ClusterSnapshot,
   service: Service,
 ): Promise<ExplainPlacementResponse> {
-  const slots = slotsOf(snapshot, service);
+  const slots = isHalted(service) ? new Map<string, Task[]>() : slotsOf(snapshot, service);
   const groups = new Map<string, TaskGroup>();
   const restarted: TaskInSlot[] = [];
   let running = 0;
@@ -71,7 +72,7 @@ export async function explainService(
     serviceName: service.spec?.name ?? '',
     explanations,
     isService: true,
-    desired: isGlobal(service) || isJob(service) ? wanted : replicasOf(service),
+    desired: isGlobal(service) || isJob(service) || service.isStopped || isSkipped(service) ? wanted : replicasOf(service),
     running,
     notes,
   });
@@ -125,6 +126,9 @@ function reasonKey(snapshot: ClusterSnapshot, task: Task, slot: readonly Task[])
 }
 
 async function notesOn(snapshot: ClusterSnapshot, service: Service): Promise<string[]> {
+  if (service.isStopped) return [stoppedNote(service)];
+  if (isSkipped(service))
+    return [`a rollback restored a spec that has already run: 'tsctl service update --force ${service.spec?.name ?? ''}' runs it again`];
   const notes: string[] = [];
   if (service.isRemoving) notes.push('the service is being removed');
   const { state, message } = service.updateStatus ?? {};

@@ -12,6 +12,7 @@ import { RemoveStackResponse, ReplicatedMode, RollbackStackResponse, Service } f
 import { ServiceSpec, Stack, StackChange, StackChangeKind, StackRevisionInfo } from '#proto';
 import { StackSpec, StackState, StackStatus, Task, TaskState, TaskStatus } from '#proto';
 import { ListVolumesResponse, WatchEvent, WatchResponse } from '#proto';
+import { StackRunState, StackRunStatus } from '#proto';
 import type { DeployStackRequest } from '#proto';
 import { FakeDaemon, startMs, tsctl } from '#test/_support/fake-cli';
 
@@ -436,4 +437,52 @@ test('images with build are only built by a deployment, after everything else is
     daemon.requests.map(({ path }) => path),
     [ControlService.getStack.path],
   );
+});
+
+test('deploy --only sends the chosen services with the objects that they use', async (t) => {
+  const folder = await folderWith(t, {
+    'compose.yaml': `
+services:
+  web: { image: web, networks: [front], configs: [page], depends_on: [db] }
+  db: { image: db, volumes: ["data:/data"], configs: [settings] }
+networks: { front: {} }
+volumes: { data: {} }
+configs: { page: { content: a }, settings: { content: b } }
+`,
+  });
+  const daemon = aDaemon(aRevision(StackState.DEPLOYED));
+  const deploy = (...flags: readonly string[]) =>
+    tsctl(daemon, ['stack', 'deploy', '-d', '-c', join(folder, 'compose.yaml'), ...flags, 'shop']);
+  t.regex((await deploy('--only', 'wbe')).err, /--only wbe: no such service: the files have (web, db|db, web)/);
+  t.regex((await deploy('--only', 'web', '--prune')).err, /cannot be used with/);
+  t.is((await deploy('--only', 'web')).code, 0);
+  const sent = daemon.requests.filter(({ path }) => path.endsWith('DeployStack'));
+  const [{ isPartial, spec }] = sent.map(({ request }) => request) as [DeployStackRequest];
+  const { services, networks, volumes, configs } = StackSpec.create(spec);
+  const parts = [...services, ...networks, ...volumes, ...configs.map((one) => one.spec)];
+  t.deepEqual([sent.length, isPartial], [1, true]);
+  t.deepEqual(parts.map((one) => one?.name), ['shop_web', 'shop_front', 'shop_page']);
+});
+
+test('stop and start wait for the managers, and report failures and other commands', async (t) => {
+  const { STOPPING, STOPPED, STARTING, STARTED } = StackRunState;
+  const run = (line: readonly string[], ...steps: Partial<StackRunStatus>[]) => {
+    const stack = aStack(StackState.DEPLOYED);
+    const daemon = new FakeDaemon()
+      .on(ControlService.stopStack, () => ({ stack }))
+      .on(ControlService.startStack, () => ({ stack }))
+      .on(ControlService.listStacks, () => {
+        const runStatus = StackRunStatus.create(steps.shift());
+        return ListStacksResponse.create({ stacks: [{ ...stack, runStatus }], services: [1] });
+      });
+    return tsctl(daemon, ['stack', ...line]);
+  };
+  const stop = ['stop', '-q', 'shop'];
+  t.like(await run(stop, { state: STOPPING }, { state: STOPPED }), { code: 0, out: 'shop\n' });
+  t.regex((await run(stop, { state: STOPPING }, { state: STARTING })).err, /was started in the meantime/);
+  const failure = { state: STARTED, failedService: 'shop_web', message: 'no luck' };
+  const failed = await run(['start', '-q', 'shop'], { state: STARTING }, failure);
+  t.is(failed.code, 1);
+  t.regex(failed.err, /stack shop has not started completely: service shop_web failed: no luck/);
+  t.regex((await run(['ls'], { state: STOPPED })).out, /^shop +1 +2 +stopped /m);
 });

@@ -59,6 +59,8 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   listServices: {},
   deployStack: { spec: stack },
   rollbackStack: { ref: 'shop' },
+  stopStack: { ref: 'shop' },
+  startStack: { ref: 'shop' },
   listStacks: {},
   getStack: { ref: 'shop' },
   listStackRevisions: { ref: 'shop' },
