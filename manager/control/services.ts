@@ -24,10 +24,9 @@ import type {
 import { checkedServiceSpec, invalid } from '#validation';
 import { digestsAfter, imagesToResolve, knownImages, unresolvedWarning } from '../images/index.ts';
 import type { ImageToResolve, ResolvedImages } from '../images/index.ts';
-import { hasFinished, withSkippedRollback } from '../orchestrator/run-once.ts';
+import { withoutSecondRun } from '../orchestrator/run-once.ts';
 import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, UpdateResult } from '../store/types.ts';
-import { isKnownToAll } from '../store/version-gate.ts';
 import { committed } from './committed.ts';
 import { generateName, isTaskChanged } from './normalise-spec.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
@@ -159,10 +158,8 @@ function updated(
   const rollback = restored && rollbackStatus;
   const next = serviceAfter(current, { spec, imageDigests, nowMs, rollback });
   if (restored === undefined) return next;
-  const isSkipped =
-    isKnownToAll(tx, 'Service.skippedVersion') && hasFinished(next, tx.tasksOfService(next.id));
   // A rollback does not wait for dependencies: they may be the reason for it.
-  return { ...(isSkipped ? withSkippedRollback(next) : next), dependencyStatus: undefined };
+  return { ...withoutSecondRun(tx, next), dependencyStatus: undefined };
 }
 
 /** Services: create, read, update with rollback, remove. */

@@ -5,6 +5,7 @@ import { reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isActive } from './job-runs.ts';
 import type { Change, Step } from './plan.ts';
+import { withoutSecondRun } from './run-once.ts';
 import { isHalted } from '../tasks/halted.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { isStopped, isWanted, statusWith } from '../tasks/task-state.ts';
@@ -58,7 +59,7 @@ function applyChange(tx: WriteTransaction, serviceId: string, change: Change): v
     const next = { ...service, ...change.set };
     // A rollback.
     if (change.set.spec !== undefined)
-      reviseService(tx, service, next, next.updateStatus?.startedAtMs ?? 0);
+      reviseService(tx, service, withoutSecondRun(tx, next), next.updateStatus?.startedAtMs ?? 0);
     else tx.update('service', next);
     return;
   }

@@ -1,6 +1,8 @@
 /** Services that are not jobs but run once: their restart policy lets a task that has completed rest. Pure. */
 import { RestartCondition, TaskState, UpdateState, UpdateStatus } from '#proto';
 import type { Service, Task } from '#proto';
+import type { ReadTransaction } from '../store/types.ts';
+import { isKnownToAll } from '../store/version-gate.ts';
 import { isSkipped } from '../tasks/halted.ts';
 import { isJob } from '../tasks/job-config.ts';
 import { bySuccession, slotKeyOf } from '../tasks/slot.ts';
@@ -20,17 +22,23 @@ export function hasFinished(service: Service, tasks: Iterable<Task>): boolean {
   return newest.size > 0 && newest.values().every((task) => stateOf(task) === TaskState.COMPLETE);
 }
 
-/** The service after a rollback to a spec that has already run: it does not run again until its tasks change. */
-export function withSkippedRollback(service: Service): Service {
-  const { specVersion, updateStatus } = service;
+/**
+ * The service after a rollback. If the restored spec has already run, it does not run again until its tasks change.
+ * `isFinished`: that is known, though the tasks that show it may be gone.
+ */
+export function withoutSecondRun(tx: ReadTransaction, service: Service, isFinished = false): Service {
+  const { id, specVersion, updateStatus } = service;
+  if (!isKnownToAll(tx, 'Service.skippedVersion')) return service;
+  if (!isFinished && !hasFinished(service, tx.tasksOfService(id))) return service;
   return {
     ...service,
     skippedVersion: specVersion,
+    dependencyStatus: undefined,
     updateStatus: UpdateStatus.create({
       ...updateStatus,
       state: UpdateState.ROLLBACK_COMPLETED,
       completedAtMs: updateStatus?.startedAtMs ?? 0,
-      message: 'rollback completed: the service has already run with this spec',
+      message: `${updateStatus?.message ?? 'rollback'}; the restored spec has already run`,
       specVersion,
     }),
   };

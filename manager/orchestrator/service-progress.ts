@@ -204,8 +204,8 @@ export function progressOf(input: ProgressInput): ServiceProgress {
   const { service, isRollback } = input;
   if (service.isStopped) return done;
   if (isWaiting(service)) return underWay();
-  if (isSkipped(service)) return done;
   const tasks = [...input.tasks];
+  if (isSkipped(service)) return updateProgress(service, tasks, isRollback) ?? done;
   if (isJob(service)) return jobProgress(service, tasks);
   const ofUpdate = updateProgress(service, tasks, isRollback);
   if (

@@ -34,11 +34,10 @@ import {
 } from '../control/write-service.ts';
 import { areSameDigests } from '../images/index.ts';
 import { withoutRun } from '../orchestrator/job-runs.ts';
-import { hasFinished, withSkippedRollback } from '../orchestrator/run-once.ts';
+import { withoutSecondRun } from '../orchestrator/run-once.ts';
 import { hasFailedForGood } from '../orchestrator/service-progress.ts';
 import { removeWithRevisions, reviseService } from '../revisions/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { isKnownToAll } from '../store/version-gate.ts';
 import { isSkipped } from '../tasks/halted.ts';
 import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { isSame } from '../tasks/task-comparer.ts';
@@ -266,13 +265,9 @@ class StackWriter {
 
   /** A rollback does not run a service again that runs once. */
   #restored(service: Service): Service {
-    const tx = this.#tx;
     const { rollback, finished } = this.#content;
-    if (rollback === undefined || !isKnownToAll(tx, 'Service.skippedVersion')) return service;
-    const isFinished =
-      finished?.has(service.spec?.name ?? '') === true ||
-      hasFinished(service, tx.tasksOfService(service.id));
-    return isFinished ? { ...withSkippedRollback(service), dependencyStatus: undefined } : service;
+    if (rollback === undefined) return service;
+    return withoutSecondRun(this.#tx, service, finished?.has(service.spec?.name ?? ''));
   }
 
   #present({ name }: ServiceSpec): Service {

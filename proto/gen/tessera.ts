@@ -617,6 +617,23 @@ export const StackStateNames: Readonly<Record<number, string>> = {
 };
 
 
+export const StackRunState = {
+  STARTED: 0,
+  STOPPING: 1,
+  STOPPED: 2,
+  RESTARTING: 3,
+  STARTING: 4,
+} as const;
+export type StackRunState = (typeof StackRunState)[keyof typeof StackRunState];
+export const StackRunStateNames: Readonly<Record<number, string>> = {
+  0: 'STARTED',
+  1: 'STOPPING',
+  2: 'STOPPED',
+  3: 'RESTARTING',
+  4: 'STARTING',
+};
+
+
 export const StackChangeKind = {
   UNCHANGED: 0,
   CREATED: 1,
@@ -2145,12 +2162,14 @@ export const RemoveNodeResponse: MessageCodec<RemoveNodeResponse> = {
 export interface CreateServiceRequest {
   readonly spec?: ServiceSpec | undefined;
   readonly isImageUnresolved?: boolean | undefined;
+  readonly like?: string | undefined;
 }
 export const CreateServiceRequest: MessageCodec<CreateServiceRequest> = {
   typeName: 'tessera.v1.CreateServiceRequest',
   fields: [
     { name: 'spec', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => ServiceSpec as MessageCodec<never> },
     { name: 'isImageUnresolved', number: 10, type: 'bool', shape: 'one' },
+    { name: 'like', number: 11, type: 'string', shape: 'one' },
   ],
   create(init) {
     return { ...init };
@@ -2158,6 +2177,7 @@ export const CreateServiceRequest: MessageCodec<CreateServiceRequest> = {
   write(m, w) {
     if (m.spec !== undefined) ServiceSpec.write(m.spec, w.uint32(10).fork()).ldelim();
     if (m.isImageUnresolved !== undefined) w.uint32(80).bool(m.isImageUnresolved);
+    if (m.like !== undefined) w.uint32(90).string(m.like);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -2175,6 +2195,9 @@ export const CreateServiceRequest: MessageCodec<CreateServiceRequest> = {
           break;
         case 10:
           m.isImageUnresolved = r.bool();
+          break;
+        case 11:
+          m.like = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -22695,6 +22718,7 @@ export interface Stack {
   readonly status?: StackStatus | undefined;
   readonly lastGoodRevision: number;
   readonly deployment?: StackDeployment | undefined;
+  readonly runStatus?: StackRunStatus | undefined;
 }
 export const Stack: MessageCodec<Stack> = {
   typeName: 'tessera.v1.Stack',
@@ -22706,6 +22730,7 @@ export const Stack: MessageCodec<Stack> = {
     { name: 'status', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackStatus as MessageCodec<never> },
     { name: 'lastGoodRevision', number: 6, type: 'uint32', shape: 'one' },
     { name: 'deployment', number: 7, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackDeployment as MessageCodec<never> },
+    { name: 'runStatus', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackRunStatus as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', name: '', revision: 0, lastGoodRevision: 0, ...init };
@@ -22718,6 +22743,7 @@ export const Stack: MessageCodec<Stack> = {
     if (m.status !== undefined) StackStatus.write(m.status, w.uint32(42).fork()).ldelim();
     if (m.lastGoodRevision !== 0) w.uint32(48).uint32(m.lastGoodRevision);
     if (m.deployment !== undefined) StackDeployment.write(m.deployment, w.uint32(58).fork()).ldelim();
+    if (m.runStatus !== undefined) StackRunStatus.write(m.runStatus, w.uint32(66).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22751,6 +22777,9 @@ export const Stack: MessageCodec<Stack> = {
         case 7:
           m.deployment = StackDeployment.read(r, r.uint32() + r.pos);
           break;
+        case 8:
+          m.runStatus = StackRunStatus.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -22760,6 +22789,70 @@ export const Stack: MessageCodec<Stack> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return Stack.read(r, r.len);
+  },
+};
+
+export interface StackRunStatus {
+  readonly state: StackRunState;
+  readonly changedAtMs: number;
+  readonly message: string;
+  readonly failedService: string;
+  readonly failedTaskId: string;
+}
+export const StackRunStatus: MessageCodec<StackRunStatus> = {
+  typeName: 'tessera.v1.StackRunStatus',
+  fields: [
+    { name: 'state', number: 1, type: 'object', shape: 'one', names: StackRunStateNames },
+    { name: 'changedAtMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'message', number: 3, type: 'string', shape: 'one' },
+    { name: 'failedService', number: 4, type: 'string', shape: 'one' },
+    { name: 'failedTaskId', number: 5, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { state: 0, changedAtMs: 0, message: '', failedService: '', failedTaskId: '', ...init };
+  },
+  write(m, w) {
+    if (m.state !== 0) w.uint32(8).int32(m.state);
+    if (m.changedAtMs !== 0) w.uint32(16).uint64(safe(m.changedAtMs, 'changedAtMs'));
+    if (m.message !== '') w.uint32(26).string(m.message);
+    if (m.failedService !== '') w.uint32(34).string(m.failedService);
+    if (m.failedTaskId !== '') w.uint32(42).string(m.failedTaskId);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StackRunStatus.write, m);
+  },
+  read(r, end) {
+    const m = StackRunStatus.create() as Mutable<StackRunStatus>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.state = r.int32() as StackRunState;
+          break;
+        case 2:
+          m.changedAtMs = toSafe(r.uint64(), 'changedAtMs');
+          break;
+        case 3:
+          m.message = r.string();
+          break;
+        case 4:
+          m.failedService = r.string();
+          break;
+        case 5:
+          m.failedTaskId = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StackRunStatus;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StackRunStatus.read(r, r.len);
   },
 };
 
@@ -23279,6 +23372,7 @@ export interface DeployStackRequest {
   readonly isImageUpdated: boolean;
   readonly keepsFailed: boolean;
   readonly timeoutMs: number;
+  readonly isPartial?: boolean | undefined;
 }
 export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
   typeName: 'tessera.v1.DeployStackRequest',
@@ -23290,6 +23384,7 @@ export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
     { name: 'isImageUpdated', number: 5, type: 'bool', shape: 'one' },
     { name: 'keepsFailed', number: 6, type: 'bool', shape: 'one' },
     { name: 'timeoutMs', number: 7, type: 'uint64', shape: 'one' },
+    { name: 'isPartial', number: 8, type: 'bool', shape: 'one' },
   ],
   create(init) {
     return { isPruning: false, isImageUnresolved: false, isImageUpdated: false, keepsFailed: false, timeoutMs: 0, ...init };
@@ -23302,6 +23397,7 @@ export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
     if (m.isImageUpdated !== false) w.uint32(40).bool(m.isImageUpdated);
     if (m.keepsFailed !== false) w.uint32(48).bool(m.keepsFailed);
     if (m.timeoutMs !== 0) w.uint32(56).uint64(safe(m.timeoutMs, 'timeoutMs'));
+    if (m.isPartial !== undefined) w.uint32(64).bool(m.isPartial);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -23334,6 +23430,9 @@ export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
           break;
         case 7:
           m.timeoutMs = toSafe(r.uint64(), 'timeoutMs');
+          break;
+        case 8:
+          m.isPartial = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -23546,6 +23645,172 @@ export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return RollbackStackResponse.read(r, r.len);
+  },
+};
+
+export interface StopStackRequest {
+  readonly ref: string;
+  readonly isRestart: boolean;
+}
+export const StopStackRequest: MessageCodec<StopStackRequest> = {
+  typeName: 'tessera.v1.StopStackRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'isRestart', number: 2, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', isRestart: false, ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.isRestart !== false) w.uint32(16).bool(m.isRestart);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StopStackRequest.write, m);
+  },
+  read(r, end) {
+    const m = StopStackRequest.create() as Mutable<StopStackRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.isRestart = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StopStackRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StopStackRequest.read(r, r.len);
+  },
+};
+
+export interface StopStackResponse {
+  readonly stack?: Stack | undefined;
+}
+export const StopStackResponse: MessageCodec<StopStackResponse> = {
+  typeName: 'tessera.v1.StopStackResponse',
+  fields: [
+    { name: 'stack', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.stack !== undefined) Stack.write(m.stack, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StopStackResponse.write, m);
+  },
+  read(r, end) {
+    const m = StopStackResponse.create() as Mutable<StopStackResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.stack = Stack.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StopStackResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StopStackResponse.read(r, r.len);
+  },
+};
+
+export interface StartStackRequest {
+  readonly ref: string;
+}
+export const StartStackRequest: MessageCodec<StartStackRequest> = {
+  typeName: 'tessera.v1.StartStackRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StartStackRequest.write, m);
+  },
+  read(r, end) {
+    const m = StartStackRequest.create() as Mutable<StartStackRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StartStackRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StartStackRequest.read(r, r.len);
+  },
+};
+
+export interface StartStackResponse {
+  readonly stack?: Stack | undefined;
+}
+export const StartStackResponse: MessageCodec<StartStackResponse> = {
+  typeName: 'tessera.v1.StartStackResponse',
+  fields: [
+    { name: 'stack', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.stack !== undefined) Stack.write(m.stack, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StartStackResponse.write, m);
+  },
+  read(r, end) {
+    const m = StartStackResponse.create() as Mutable<StartStackResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.stack = Stack.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StartStackResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StartStackResponse.read(r, r.len);
   },
 };
 
@@ -24600,6 +24865,8 @@ export const ControlService = {
   resumeUpdate: method('/tessera.v1.Control/ResumeUpdate', false, false, ResumeUpdateRequest, ResumeUpdateResponse),
   deployStack: method('/tessera.v1.Control/DeployStack', false, false, DeployStackRequest, DeployStackResponse),
   rollbackStack: method('/tessera.v1.Control/RollbackStack', false, false, RollbackStackRequest, RollbackStackResponse),
+  stopStack: method('/tessera.v1.Control/StopStack', false, false, StopStackRequest, StopStackResponse),
+  startStack: method('/tessera.v1.Control/StartStack', false, false, StartStackRequest, StartStackResponse),
   listStacks: method('/tessera.v1.Control/ListStacks', false, false, ListStacksRequest, ListStacksResponse),
   getStack: method('/tessera.v1.Control/GetStack', false, false, GetStackRequest, GetStackResponse),
   listStackRevisions: method('/tessera.v1.Control/ListStackRevisions', false, false, ListStackRevisionsRequest, ListStackRevisionsResponse),

@@ -296,7 +296,7 @@ test("run --like has a replica's data and settings, but none of the service's tr
   const { like, spec: job } = created[0] ?? {};
   t.deepEqual([like, job?.labels, job?.endpoint], ['s0', {}, undefined]);
   t.deepEqual(job?.task?.networks, [NetworkAttachmentConfig.create({ network: 'n1' })]);
-  t.deepEqual(job?.task?.placement, Placement.create({ constraints: ['node.id==node2'] }));
+  t.like(job?.task?.placement, { constraints: ['node.id==node2'], replicasMaxPerNode: 0 });
   t.deepEqual(job?.task?.containers[0]?.labels, {});
   t.like(job?.task?.containers[0], {
     image: 'db:1',

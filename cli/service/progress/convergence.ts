@@ -90,8 +90,12 @@ export class Convergence {
 
   #viewOf(service: Service): ConvergenceView {
     if (service.isStopped) return withoutTasks(this.#tasks.values().every(hasEnded) ? 'stopped' : 'stopping');
-    if (service.skippedVersion > 0 && service.skippedVersion === service.specVersion)
-      return withoutTasks('has already run');
+    if (service.skippedVersion > 0 && service.skippedVersion === service.specVersion) {
+      const { state = UpdateState.NONE, message = '' } = service.updateStatus ?? {};
+      const isIntended = this.#isRollback || this.#earlierUpdate !== undefined;
+      const failure = failureOf(state, message, [], isIntended);
+      return { ...withoutTasks('has already run'), failure };
+    }
     if (service.jobStatus !== undefined) {
       const isAwaited = this.#isTriggered || service.spec?.job?.schedule === undefined;
       const nodeName = (id: string): string => this.#nodeName(id);

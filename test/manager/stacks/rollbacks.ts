@@ -4,6 +4,7 @@ import {
   ContainerSpec,
   CreateServiceRequest,
   DependencyCondition,
+  FailureAction,
   RemoveServiceRequest,
   RestartCondition,
   RestartPolicy,
@@ -11,6 +12,7 @@ import {
   ServiceDependency,
   TaskSpec,
   TaskState,
+  UpdateConfig,
   UpdateServiceRequest,
   UpdateVolumeRequest,
   VolumeBackupPolicy,
@@ -260,6 +262,15 @@ for (const [what, migration] of [
     await ended(world);
     t.deepEqual(created, ['shop_migrate once:2']);
   });
+
+test('a service that runs once and rolls itself back fails the deployment, and does not run again', async (t) => {
+  const config = UpdateConfig.create({ parallelism: 1, failureAction: FailureAction.ROLLBACK });
+  const world = await deployed([{ ...runsOnce('once:1'), update: config }]);
+  const created = world.createdTasks();
+  await world.deploy([{ ...runsOnce('bad'), update: config }]);
+  t.is(await ended(world), 'ROLLED_BACK');
+  t.false(created.includes('shop_migrate once:1'));
+});
 
 test('below cluster version 3, a rollback restores the last good revision and runs no job', async (t) => {
   const world = await deployed([]);
