@@ -57,18 +57,21 @@ export const command: CommandModule = {
       'tsctl run --rm -it busybox sh',
       'tsctl run --rm --network backend postgres pg_dump -h db shop > shop.sql',
       'tsctl run -d --name import -e LEVEL=debug app:2 import --all',
-      '# A command with the settings and volumes of a service, next to its running tasks',
+      '# A command with the settings and volumes of a service',
       'tsctl run --like shop_web ./manage.py migrate',
     ]);
     command.action(async (first: string | undefined, rest: readonly string[], flags: Options) => {
       if (first === undefined)
-        throw new UsageError("--like needs a command: the service's own would run a second time on the same data");
+        throw new UsageError(
+          "--like needs a command: the service's own would run a second time on the same data",
+        );
       const options = flags.like === undefined ? flags : { ...flags, rm: true };
       const streams = await cli.streams();
       const hasTerminal = options.tty === true;
       if (hasTerminal && options.interactive === true && !streams.isInputTerminal)
         throw new UsageError('standard input is not a terminal: omit -t');
-      const like = options.like === undefined ? undefined : await findLike(await cli.connect(), options.like);
+      const like =
+        options.like === undefined ? undefined : await findLike(await cli.connect(), options.like);
       const given =
         like === undefined
           ? await specOf(cli, first, rest, options)
@@ -76,7 +79,10 @@ export const command: CommandModule = {
       const isShown = hasTerminal && options.detach !== true;
       const spec = isShown ? withTerminal(given, streams.size()) : given;
       const connection = await cli.connect();
-      const { service, warnings } = await connection.call(ControlService.createService, { spec, like: like?.id });
+      const { service, warnings } = await connection.call(ControlService.createService, {
+        spec,
+        like: like?.id,
+      });
       for (const warning of warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
       const id = service?.id ?? '';
       if (options.detach === true) cli.terminal.out(`${id}\n`);
@@ -92,10 +98,18 @@ async function findLike(
 ): Promise<{ readonly id: string; readonly spec: ServiceSpec }> {
   const [, name = ref, number] = /^(.+)\.([1-9]\d*)$/.exec(ref) ?? [];
   const slot = number === undefined ? undefined : Number(number);
-  const { service = Service.create() } = await connection.call(ControlService.getService, { ref: name });
-  const task = modelTask(await listTasks(connection, { serviceRef: service.id, includeHistory: true }), slot);
+  const { service = Service.create() } = await connection.call(ControlService.getService, {
+    ref: name,
+  });
+  const task = modelTask(
+    await listTasks(connection, { serviceRef: service.id, includeHistory: true }),
+    slot,
+  );
   if (task === undefined && slot !== undefined)
-    throw new ClusterError('NOT_FOUND', `service ${name} has no replica ${slot}: see 'tsctl service ps ${name}'`);
+    throw new ClusterError(
+      'NOT_FOUND',
+      `service ${name} has no replica ${slot}: see 'tsctl service ps ${name}'`,
+    );
   return { id: service.id, spec: oneOffSpec(service, task ?? { slot: 1, nodeId: '' }) };
 }
 

@@ -46,7 +46,10 @@ export const command: CommandModule = {
         "build and push images for all services with 'build', even those that set 'image'",
       )
       .addOption(
-        new Option('--only <service>', 'deploy only this service, and leave the others as they are (repeatable)')
+        new Option(
+          '--only <service>',
+          'deploy only this service, and leave the others as they are (repeatable)',
+        )
           .argParser(collect)
           .conflicts('prune'),
       )
@@ -110,7 +113,11 @@ async function describedStack(
   name: string | undefined,
   options: Options,
 ): Promise<ReadStack> {
-  const builds = { isAll: options.build === true, isQuiet: options.quiet === true, only: options.only };
+  const builds = {
+    isAll: options.build === true,
+    isQuiet: options.quiet === true,
+    only: options.only,
+  };
   // A saved plan must name the images that it will run.
   const isBuilding = !isPlanWanted(options) || options.planOut !== undefined;
   const read = await readStack(cli, name, options, isBuilding ? builds : undefined);

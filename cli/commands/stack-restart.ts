@@ -6,9 +6,13 @@ export const command: CommandModule = {
   configure(command, cli) {
     command.description(
       'Stops all services of a stack and starts them again, in the order of their dependencies. The stack is down in ' +
-'between.',
+        'between.',
     );
     addRunAction(command, cli, 'restart');
-    addExamples(command, ['tsctl stack restart shop', '# Restart one service, one task at a time', 'tsctl service update --force shop_web']);
+    addExamples(command, [
+      'tsctl stack restart shop',
+      '# Restart one service, one task at a time',
+      'tsctl service update --force shop_web',
+    ]);
   },
 };

@@ -6,7 +6,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command.description(
       'Starts a stopped stack in the order of its dependencies, with the replica counts from before, and waits until ' +
-'all services are healthy. Jobs that had completed do not run again.',
+        'all services are healthy. Jobs that had completed do not run again.',
     );
     addRunAction(command, cli, 'start');
     addExamples(command, ['tsctl stack start shop', 'tsctl stack start --timeout 5m shop']);

@@ -6,7 +6,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command.description(
       'Stops all services of a stack, each before those it depends on, and pauses its scheduled jobs. Replica counts, ' +
-'ports, logs and volumes are kept.',
+        'ports, logs and volumes are kept.',
     );
     addRunAction(command, cli, 'stop');
     addExamples(command, ['tsctl stack stop shop', '# Later', 'tsctl stack start shop']);

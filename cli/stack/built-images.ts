@@ -34,7 +34,9 @@ export interface BuildOptions {
 function isSelected(project: ComposeProject, key: string, only: readonly string[]): boolean {
   const nameOf = (one: string): string => `${project.name}_${one.replaceAll('.', '-')}`;
   const known = Object.keys(project.services).map(nameOf);
-  return only.some((given) => fullName(project.name, given, known) === nameOf(runningKey(project, key)));
+  return only.some(
+    (given) => fullName(project.name, given, known) === nameOf(runningKey(project, key)),
+  );
 }
 
 export async function withBuiltImages(
@@ -43,7 +45,8 @@ export async function withBuiltImages(
   { isAll, isQuiet, only }: BuildOptions,
 ): Promise<ComposeProject> {
   const described = Object.entries(project.services).filter(
-    ([key, { build }]) => build !== undefined && (only === undefined || isSelected(project, key, only)),
+    ([key, { build }]) =>
+      build !== undefined && (only === undefined || isSelected(project, key, only)),
   );
   const built = described.filter(([, { image }]) => isAll || image === undefined);
   for (const [key, { image = '' }] of described)

@@ -15,7 +15,9 @@ export function withOnlyServices(spec: StackSpec, only: readonly string[]): Stac
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
     const keys = known.map((name) => name.slice(spec.name.length + 1));
-    throw new UsageError(`--only ${unknown}: no such service: the files have ${keys.join(', ') || 'none'}`);
+    throw new UsageError(
+      `--only ${unknown}: no such service: the files have ${keys.join(', ') || 'none'}`,
+    );
   }
   const services = spec.services.filter(({ name }) => names.includes(name));
   const tasks = services.flatMap(({ task }) => task ?? []);
@@ -25,7 +27,10 @@ export function withOnlyServices(spec: StackSpec, only: readonly string[]): Stac
   const networks = tasks.flatMap((task) => task.networks.map(({ network }) => network));
   const [mounts, configs] = [sourcesOf('mounts'), sourcesOf('configs')];
   const volumes = spec.volumes.filter(({ name }) => mounts.includes(name));
-  const secrets = [...sourcesOf('secrets'), ...volumes.flatMap(({ backup }) => backup?.secret ?? [])];
+  const secrets = [
+    ...sourcesOf('secrets'),
+    ...volumes.flatMap(({ backup }) => backup?.secret ?? []),
+  ];
   return {
     ...spec,
     services,

@@ -86,7 +86,9 @@ async function run(cli: Cli, ref: string, action: Action, options: Options): Pro
   const name = stack?.name ?? ref;
   try {
     const { failedService, failedTaskId, message } =
-      options.detach === true ? StackRunStatus.create() : await follow(cli, connection, name, action, options);
+      options.detach === true
+        ? StackRunStatus.create()
+        : await follow(cli, connection, name, action, options);
     if (failedService === '') return cli.terminal.out(`${name}\n`);
     const output = failedTaskId === '' ? [] : await lastOutput(cli, connection, failedTaskId);
     for (const line of output) cli.terminal.err(`${line}\n`);
@@ -96,13 +98,17 @@ async function run(cli: Cli, ref: string, action: Action, options: Options): Pro
     );
   } catch (error) {
     if (!cli.signal.aborted) throw error;
-    cli.terminal.out(`\nThe ${action} continues in the background.\nUse 'tsctl stack ps ${name}' to check progress.\n`);
+    cli.terminal.out(
+      `\nThe ${action} continues in the background.\nUse 'tsctl stack ps ${name}' to check progress.\n`,
+    );
   }
 }
 
 /** Adds the argument, the flags and the action. */
 export function addRunAction(command: Command, cli: Cli, action: Action): void {
-  command.argument('<STACK>', 'name of the stack').option('-q, --quiet', 'suppress progress output');
+  command
+    .argument('<STACK>', 'name of the stack')
+    .option('-q, --quiet', 'suppress progress output');
   addWaitFlags(command, 'exit immediately instead of waiting for the services');
   command.action((ref: string, options: Options) => run(cli, ref, action, options));
 }

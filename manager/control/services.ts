@@ -190,7 +190,8 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
       const given = requireSpec(request.spec);
       const name = given.name === '' ? generateName(options.random) : given.name;
       const { like } = request;
-      const model = like === undefined ? undefined : await viewLatest(context, (tx) => findService(tx, like));
+      const model =
+        like === undefined ? undefined : await viewLatest(context, (tx) => findService(tx, like));
       const spec = withLoginOf(model, checkedServiceSpec({ ...given, name }));
       const free = viewLatest(context, (tx) => requireNameFree(tx, name));
       if (free instanceof Promise) await free;
@@ -201,7 +202,10 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
       });
       const found = resolve(images, request.isImageUnresolved);
       const resolved = found instanceof Promise ? await found : found;
-      const digests = model === undefined ? resolved.digests : digestsAfter(spec.task, model.imageDigests, resolved.digests);
+      const digests =
+        model === undefined
+          ? resolved.digests
+          : digestsAfter(spec.task, model.imageDigests, resolved.digests);
       // Write nothing if the client has cancelled the call in the meantime.
       context.signal.throwIfAborted();
       const result = await store.update((tx) => {

@@ -47,7 +47,14 @@ import { serviceWarnings } from './service-warnings.ts';
 
 type StackHandlers = Pick<
   ControlHandlers,
-  'deployStack' | 'rollbackStack' | 'stopStack' | 'startStack' | 'listStacks' | 'getStack' | 'listStackRevisions' | 'removeStack'
+  | 'deployStack'
+  | 'rollbackStack'
+  | 'stopStack'
+  | 'startStack'
+  | 'listStacks'
+  | 'getStack'
+  | 'listStackRevisions'
+  | 'removeStack'
 >;
 
 /** Turns the error for a transaction that does not fit in one log entry into a user-facing message. */
@@ -106,7 +113,10 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
   return {
     async deployStack(request, { signal }) {
       if (request.isPartial === true && request.isPruning)
-        throw new ClusterError('INVALID_ARGUMENT', 'is_partial and is_pruning are mutually exclusive');
+        throw new ClusterError(
+          'INVALID_ARGUMENT',
+          'is_partial and is_pruning are mutually exclusive',
+        );
       await store.readBarrier(signal);
       const given = StackSpec.create(request.spec);
       const spec = checkedStack(store.view((tx) => withKeptFiles(tx, given)));
@@ -130,7 +140,9 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       log.info('stack deployed', { stack: name, revision: stack.revision });
       const warnings = store.view((tx) => {
         const isDeployed = (one: Service): boolean =>
-          !one.isStopped && (request.isPartial !== true || spec.services.some((given) => given.name === one.spec?.name));
+          !one.isStopped &&
+          (request.isPartial !== true ||
+            spec.services.some((given) => given.name === one.spec?.name));
         const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [

@@ -12,7 +12,8 @@ export type { ResolvedImages } from './digest-resolver.ts';
 export {
   areSameDigests,
   digestsAfter,
-  imagesToResolve, knownImages,
+  imagesToResolve,
+  knownImages,
   unresolvedWarning,
 } from './service-digests.ts';
 export type { ImageToResolve } from './service-digests.ts';

@@ -79,7 +79,9 @@ export function jobStatusAtStart(service: Service, nowMs: Ms): JobStatus {
   const status = service.jobStatus ?? JobStatus.create();
   const schedule = scheduleOf(service.spec);
   if (schedule === undefined)
-    return status.runs.at(-1)?.state === JobRunState.COMPLETE ? status : withRequestedRun(service, nowMs);
+    return status.runs.at(-1)?.state === JobRunState.COMPLETE
+      ? status
+      : withRequestedRun(service, nowMs);
   const nextStartAtMs = schedule.isSuspended ? 0 : nextStartMs(schedule, nowMs);
   return { ...status, nextStartAtMs, runs: status.runs.filter((run) => !isActive(run)) };
 }

@@ -26,7 +26,11 @@ export function hasFinished(service: Service, tasks: Iterable<Task>): boolean {
  * The service after a rollback. If the restored spec has already run, it does not run again until its tasks change.
  * `isFinished`: that is known, though the tasks that show it may be gone.
  */
-export function withoutSecondRun(tx: ReadTransaction, service: Service, isFinished = false): Service {
+export function withoutSecondRun(
+  tx: ReadTransaction,
+  service: Service,
+  isFinished = false,
+): Service {
   const { id, specVersion, updateStatus } = service;
   if (!isKnownToAll(tx, 'Service.skippedVersion')) return service;
   if (!isFinished && !hasFinished(service, tx.tasksOfService(id))) return service;

@@ -325,7 +325,8 @@ class StackWriter {
     });
     const waiting = isReplacing || isJobSpec(spec) ? waitingForAll(spec) : present.dependencyStatus;
     const wasStopped = present.dependencyStatus?.wasStopped === true;
-    const dependencyStatus = rollback === undefined ? waiting && { ...waiting, wasStopped } : undefined;
+    const dependencyStatus =
+      rollback === undefined ? waiting && { ...waiting, wasStopped } : undefined;
     const written = { ...withoutUnusedPorts(next), isRemoving: false, dependencyStatus };
     const revised = isReplacing ? this.#restored(written) : written;
     if (isReplacing && !isNotRun && !isSkipped(revised)) this.#replaced.add(spec.name);

@@ -243,6 +243,7 @@ export function recordBaseline(
     return () => undefined;
   const services = recordServices(tx, name, inherited.services);
   const objects = recordObjects(tx, parts, inherited.objects);
-  const wasStopped = isStackStopped(stack) || (stack !== undefined && isInProgress(stack) && inherited.wasStopped);
+  const wasStopped =
+    isStackStopped(stack) || (stack !== undefined && isInProgress(stack) && inherited.wasStopped);
   return () => ({ ...inherited, wasStopped, services: services(), objects: objects() });
 }

@@ -146,7 +146,8 @@ export function deployStack(
   ]);
   // A partial deployment does not tell which services are still in the files.
   const staying = (base === undefined ? left : services).filter(
-    ({ spec: { name = '' } = {}, isRemoving }) => !isRemoving && !removed.has(name) && !spec.services.some((one) => one.name === name),
+    ({ spec: { name = '' } = {}, isRemoving }) =>
+      !isRemoving && !removed.has(name) && !spec.services.some((one) => one.name === name),
   );
   requireNoRenamedWriter(tx, spec.services, staying, base !== undefined);
   const baselineNow = recordBaseline(tx, spec.name, [spec]);
@@ -160,11 +161,14 @@ export function deployStack(
     },
     surroundings,
   );
-  const started = stoppedOf(tx, spec.name).filter(({ id }) => !isPruning || !left.some((one) => one.id === id));
+  const started = stoppedOf(tx, spec.name).filter(
+    ({ id }) => !isPruning || !left.some((one) => one.id === id),
+  );
   for (const service of started) startService(tx, service, nowMs);
   const hasStarted = started.length > 0;
   const changes = applied.map((change) => {
-    const isStarted = change.type === 'service' && started.some((one) => one.spec?.name === change.name);
+    const isStarted =
+      change.type === 'service' && started.some((one) => one.spec?.name === change.name);
     return isStarted ? { ...change, kind: StackChangeKind.UPDATED } : change;
   });
   const leftNames = left.map((one) => one.spec?.name ?? '').filter((name) => !removed.has(name));

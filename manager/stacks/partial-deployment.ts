@@ -8,14 +8,18 @@ import { findStackRevision, revisionNow } from './stack-revisions.ts';
 import { isStackStopped } from './stop-stack.ts';
 
 /** The revision that a partial deployment adds to, if any. FAILED_PRECONDITION if the stack is stopped or being deployed. */
-export function baseRevision(tx: ReadTransaction, stack: Stack | undefined): StackRevision | undefined {
+export function baseRevision(
+  tx: ReadTransaction,
+  stack: Stack | undefined,
+): StackRevision | undefined {
   if (stack === undefined) return undefined;
   const refused = (why: string): ClusterError =>
     new ClusterError('FAILED_PRECONDITION', `${why}, or deploy all of its services`);
   const { name } = stack;
   if (isInProgress(stack))
     throw refused(`a deployment of stack ${name} is in progress: wait until it ends`);
-  if (isStackStopped(stack)) throw refused(`stack ${name} is stopped: run 'tsctl stack start ${name}'`);
+  if (isStackStopped(stack))
+    throw refused(`stack ${name} is stopped: run 'tsctl stack start ${name}'`);
   // A first deployment that failed has left nothing.
   const isEmpty = stack.lastGoodRevision === 0 && stack.deployment?.keepsFailed !== true;
   return isEmpty ? undefined : findStackRevision(tx, stack, stack.revision);
@@ -52,10 +56,14 @@ export function mergedRevision(
   if (base === undefined) return revision;
   // The objects of `base` have kept their positions.
   const idsOf = (kind: 'secret' | 'config'): readonly string[] =>
-    spec[`${kind}s`].map((one, at) => (part[`${kind}s`].includes(one) ? revision : base)[`${kind}Ids`][at] ?? '');
+    spec[`${kind}s`].map(
+      (one, at) => (part[`${kind}s`].includes(one) ? revision : base)[`${kind}Ids`][at] ?? '',
+    );
   const services = spec.services.map((one, at) =>
     StackServiceState.create(
-      part.services.includes(one) ? revision.services[at] : { ...base.services[at], specVersion: 0 },
+      part.services.includes(one)
+        ? revision.services[at]
+        : { ...base.services[at], specVersion: 0 },
     ),
   );
   return { ...revision, services, secretIds: idsOf('secret'), configIds: idsOf('config') };

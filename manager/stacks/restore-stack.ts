@@ -223,7 +223,9 @@ export function undoFailure(
   const revision = revisionAfter(tx, stack, earlier, restoration.services);
   const wasStopped = present.baseline?.wasStopped === true;
   if (wasStopped) stopServices(tx, stack.name);
-  const restored = wasStopped ? withRunState(stack, StackRunState.STOPPING, surroundings.nowMs) : stack;
+  const restored = wasStopped
+    ? withRunState(stack, StackRunState.STOPPING, surroundings.nowMs)
+    : stack;
   writeStack(tx, restored, { ...revision, undone: undone?.added }, next);
 }
 

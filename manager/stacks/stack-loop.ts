@@ -103,7 +103,9 @@ export class StackLoop implements LeaderLoop {
   async #pass(signal: AbortSignal): Promise<Ms> {
     const { store, clock } = this.#options;
     const image = store.readSnapshot();
-    const open = [...image.list('stack')].filter((one) => isInProgress(one) || isCleaning(one) || isStoppingOrStarting(one));
+    const open = [...image.list('stack')].filter(
+      (one) => isInProgress(one) || isCleaning(one) || isStoppingOrStarting(one),
+    );
     this.#open = new Set(open.map(({ name }) => name));
     const pacer = new Pacer(clock, { itemsMax: 1, bytesMax: Infinity });
     let costMs = 0;

@@ -139,7 +139,9 @@ function startStep(tx: ReadTransaction, stack: Stack, nowMs: Ms): RunStep {
   const services = stoppedOf(tx, stack.name);
   if (services.length > 0) return { kind: 'start', services };
   const status = StackStatus.create({ startedAtMs: stack.runStatus?.changedAtMs ?? 0 });
-  const revision = StackRevision.create({ services: runningOf(tx, stack.name).map(serviceStateOf) });
+  const revision = StackRevision.create({
+    services: runningOf(tx, stack.name).map(serviceStateOf),
+  });
   const verdict = deploymentOutcome(tx, Stack.create({ status }), revision, nowMs);
   if (verdict.kind === 'under-way') return { kind: 'wait', recheckAtMs: verdict.recheckAtMs };
   const failure =

@@ -14,7 +14,14 @@ import { ClusterError } from '#lib';
 import { ControlService, CreateServiceResponse, ExecExit, ExecOutput, ExecStarted } from '#proto';
 import { ListTasksResponse, Service, Task, TaskState, TaskStatus, TerminalSize } from '#proto';
 import { WatchEvent, WatchEventKind, WatchResponse } from '#proto';
-import { ContainerSpec, EndpointSpec, FileReference, GetServiceResponse, Mount, MountKind } from '#proto';
+import {
+  ContainerSpec,
+  EndpointSpec,
+  FileReference,
+  GetServiceResponse,
+  Mount,
+  MountKind,
+} from '#proto';
 import { NetworkAttachmentConfig, Placement, PortConfig, ServiceSpec, TaskSpec } from '#proto';
 import type { CreateServiceRequest, ExecInput, ExecStart } from '#proto';
 import { parseCopy } from '#cli/exec/copy-argument';
@@ -263,7 +270,11 @@ test("run --like has a replica's data and settings, but none of the service's tr
     labels: { route: 'db' },
     secrets: [FileReference.create({ source: 'key' })],
     mounts: [
-      Mount.create({ kind: MountKind.CLUSTER, source: '{{.Service.Name}}-{{.Task.Slot}}', target: '/data' }),
+      Mount.create({
+        kind: MountKind.CLUSTER,
+        source: '{{.Service.Name}}-{{.Task.Slot}}',
+        target: '/data',
+      }),
       Mount.create({ kind: MountKind.BIND, source: '/srv', target: '/srv' }),
     ],
   });
@@ -273,15 +284,21 @@ test("run --like has a replica's data and settings, but none of the service's tr
     endpoint: EndpointSpec.create({ ports: [PortConfig.create({ targetPort: 5432 })] }),
     task: TaskSpec.create({
       containers: [container],
-      networks: [NetworkAttachmentConfig.create({ network: 'n1', aliases: ['db'], addresses: ['10.0.0.9'] })],
+      networks: [
+        NetworkAttachmentConfig.create({ network: 'n1', aliases: ['db'], addresses: ['10.0.0.9'] }),
+      ],
       placement: Placement.create({ replicasMaxPerNode: 1 }),
     }),
   });
   const status = TaskStatus.create({ state: TaskState.RUNNING });
-  const tasks = [3, 2].map((slot) => Task.create({ id: `t${slot}`, slot, nodeId: `node${slot}`, status }));
+  const tasks = [3, 2].map((slot) =>
+    Task.create({ id: `t${slot}`, slot, nodeId: `node${slot}`, status }),
+  );
   const created: CreateServiceRequest[] = [];
   daemon
-    .on(ControlService.getService, () => GetServiceResponse.create({ service: Service.create({ id: 's0', spec }) }))
+    .on(ControlService.getService, () =>
+      GetServiceResponse.create({ service: Service.create({ id: 's0', spec }) }),
+    )
     .on(ControlService.createService, (request) => {
       created.push(request);
       return CreateServiceResponse.create({ service: Service.create({ id: 's1' }) });
@@ -290,9 +307,13 @@ test("run --like has a replica's data and settings, but none of the service's tr
     .on(ControlService.removeService, () => {
       throw new ClusterError('NOT_FOUND', 'it has removed itself');
     });
-  const run = (...line: readonly string[]) => tsctl(daemon, ['run', '--like', ...line], fakeStreams());
+  const run = (...line: readonly string[]) =>
+    tsctl(daemon, ['run', '--like', ...line], fakeStreams());
   t.is((await run('db', '-e', 'A=2', 'dump', '-a')).code, 3);
-  t.like(daemon.requests.at(-1), { path: '/tessera.v1.Control/RemoveService', request: { ref: 's1' } });
+  t.like(daemon.requests.at(-1), {
+    path: '/tessera.v1.Control/RemoveService',
+    request: { ref: 's1' },
+  });
   const { like, spec: job } = created[0] ?? {};
   t.deepEqual([like, job?.labels, job?.endpoint], ['s0', {}, undefined]);
   t.deepEqual(job?.task?.networks, [NetworkAttachmentConfig.create({ network: 'n1' })]);

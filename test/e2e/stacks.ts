@@ -114,19 +114,24 @@ test.serial('rollback restores the previous page', async (t) => {
   t.is((await lab.awaitRunning('shop_web', 3)).length, 3);
 });
 
-test.serial('long: a stack stops and starts with its data, and a one-off command has its volume', async (t) => {
-  const before = await visits();
-  await lab.tsctl(['stack', 'stop', 'shop'], { deadlineMs });
-  t.deepEqual(await lab.running(), []);
-  const line = ['run', '--like', 'shop_db', 'sh', '-c', 'ls /data; exit 7'];
-  const { code, stdout, stderr } = await lab.tryTsctl(line, { deadlineMs });
-  t.is(code, 7, stderr);
-  t.regex(stdout, /appendonly/);
-  await lab.tsctl(['stack', 'start', 'shop'], { deadlineMs });
-  t.is((await lab.awaitRunning('shop_web', 3)).length, 3);
-  t.is(await visits(), before, 'the job does not run again');
-  await lab.tsctl(['run', '--like', 'shop_db', 'redis-cli', '-e', '-h', 'db', 'del', 'stops'], { deadlineMs });
-});
+test.serial(
+  'long: a stack stops and starts with its data, and a one-off command has its volume',
+  async (t) => {
+    const before = await visits();
+    await lab.tsctl(['stack', 'stop', 'shop'], { deadlineMs });
+    t.deepEqual(await lab.running(), []);
+    const line = ['run', '--like', 'shop_db', 'sh', '-c', 'ls /data; exit 7'];
+    const { code, stdout, stderr } = await lab.tryTsctl(line, { deadlineMs });
+    t.is(code, 7, stderr);
+    t.regex(stdout, /appendonly/);
+    await lab.tsctl(['stack', 'start', 'shop'], { deadlineMs });
+    t.is((await lab.awaitRunning('shop_web', 3)).length, 3);
+    t.is(await visits(), before, 'the job does not run again');
+    await lab.tsctl(['run', '--like', 'shop_db', 'redis-cli', '-e', '-h', 'db', 'del', 'stops'], {
+      deadlineMs,
+    });
+  },
+);
 
 test.serial('after rm the same stack can be redeployed immediately, with its data', async (t) => {
   const before = await visits();

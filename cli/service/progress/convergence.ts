@@ -89,7 +89,8 @@ export class Convergence {
   }
 
   #viewOf(service: Service): ConvergenceView {
-    if (service.isStopped) return withoutTasks(this.#tasks.values().every(hasEnded) ? 'stopped' : 'stopping');
+    if (service.isStopped)
+      return withoutTasks(this.#tasks.values().every(hasEnded) ? 'stopped' : 'stopping');
     if (service.skippedVersion > 0 && service.skippedVersion === service.specVersion) {
       const { state = UpdateState.NONE, message = '' } = service.updateStatus ?? {};
       const isIntended = this.#isRollback || this.#earlierUpdate !== undefined;

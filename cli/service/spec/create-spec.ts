@@ -38,7 +38,10 @@ export function specFromFlags(
   const mode = parseChoice('--mode', textOf(flags, 'mode') ?? 'replicated', modes);
   const empty = ServiceSpec.create({
     name: textOf(flags, 'name') ?? '',
-    task: TaskSpec.create({ ...base?.task, containers: [ContainerSpec.create({ ...base?.task?.containers[0], image, args })] }),
+    task: TaskSpec.create({
+      ...base?.task,
+      containers: [ContainerSpec.create({ ...base?.task?.containers[0], image, args })],
+    }),
     mode,
   });
   const filed = addEnvFiles(empty, flags, sources);
@@ -49,7 +52,9 @@ export function specFromFlags(
 function addEnvFiles(spec: ServiceSpec, flags: Flags, sources: Sources): ServiceSpec {
   const paths = (flags['envFile'] ?? []) as readonly string[];
   const env = paths.flatMap((path) => parseEnvFile(path, sources.readFile(path), sources.env));
-  const last = new Map([...containerOf(spec).env, ...env].map((line) => [line.split('=')[0], line]));
+  const last = new Map(
+    [...containerOf(spec).env, ...env].map((line) => [line.split('=')[0], line]),
+  );
   return env.length === 0
     ? spec
     : editContainer(spec, (container) => ({ ...container, env: [...last.values()] }));

@@ -1,5 +1,14 @@
 /** `run --like`: a task that has a service's surroundings, but takes no part in the service. */
-import { HealthCheck, MountKind, Placement, Platform, ServiceSpec, TaskSpec, TaskState, fillText } from '#proto';
+import {
+  HealthCheck,
+  MountKind,
+  Placement,
+  Platform,
+  ServiceSpec,
+  TaskSpec,
+  TaskState,
+  fillText,
+} from '#proto';
 import { NetworkAttachmentConfig } from '#proto';
 import type { ContainerSpec, Service, Task, TaskFacts } from '#proto';
 import { containerOf } from './edit.ts';
@@ -33,19 +42,27 @@ function filled(text: string, { id, spec }: Service, slot: number): string {
     nodeId: later('Node.ID'),
     hostname: later('Node.Hostname'),
     taskId: later('Task.ID'),
-    platform: Platform.create({ os: later('Node.Platform.OS'), architecture: later('Node.Platform.Architecture') }),
+    platform: Platform.create({
+      os: later('Node.Platform.OS'),
+      architecture: later('Node.Platform.Architecture'),
+    }),
   };
-  return fillText(text, '--like', facts).replaceAll('{{', '{{"{{"}}').replaceAll(nodeFields, '{{.$1}}');
+  return fillText(text, '--like', facts)
+    .replaceAll('{{', '{{"{{"}}')
+    .replaceAll(nodeFields, '{{.$1}}');
 }
 
 /** The rules that choose among nodes, without those about the service's other tasks. */
 function placementOf(task: TaskSpec, container: ContainerSpec, nodeId: string): Placement {
-  const { constraints, platforms, tolerations, nodeSelector, nodeAffinity } = Placement.create(task.placement);
+  const { constraints, platforms, tolerations, nodeSelector, nodeAffinity } = Placement.create(
+    task.placement,
+  );
   const hasLocalData = container.mounts.some(
     ({ kind, source }) => kind === MountKind.BIND || (kind === MountKind.VOLUME && source !== ''),
   );
   return Placement.create({
-    constraints: hasLocalData && nodeId !== '' ? [...constraints, `node.id==${nodeId}`] : constraints,
+    constraints:
+      hasLocalData && nodeId !== '' ? [...constraints, `node.id==${nodeId}`] : constraints,
     platforms,
     tolerations,
     nodeSelector,
@@ -62,7 +79,11 @@ export function oneOffSpec(service: Service, model: Pick<Task, 'slot' | 'nodeId'
   const container: ContainerSpec = {
     ...main,
     env: main.env.map(fill),
-    mounts: main.mounts.map((one) => ({ ...one, source: fill(one.source), target: fill(one.target) })),
+    mounts: main.mounts.map((one) => ({
+      ...one,
+      source: fill(one.source),
+      target: fill(one.target),
+    })),
     // Proxies and affinity rules find a service by its labels.
     labels: {},
     health: HealthCheck.create({ test: { kind: 'isDisabled', isDisabled: true } }),
@@ -74,7 +95,11 @@ export function oneOffSpec(service: Service, model: Pick<Task, 'slot' | 'nodeId'
   };
   const { resources } = task;
   // It must fit on the node that has the volumes.
-  const reservations = resources?.reservations && { ...resources.reservations, cpuNano: 0, memoryBytes: 0 };
+  const reservations = resources?.reservations && {
+    ...resources.reservations,
+    cpuNano: 0,
+    memoryBytes: 0,
+  };
   return ServiceSpec.create({
     task: TaskSpec.create({
       containers: [container],

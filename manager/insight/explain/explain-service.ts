@@ -72,7 +72,10 @@ export async function explainService(
     serviceName: service.spec?.name ?? '',
     explanations,
     isService: true,
-    desired: isGlobal(service) || isJob(service) || service.isStopped || isSkipped(service) ? wanted : replicasOf(service),
+    desired:
+      isGlobal(service) || isJob(service) || service.isStopped || isSkipped(service)
+        ? wanted
+        : replicasOf(service),
     running,
     notes,
   });
@@ -128,7 +131,9 @@ function reasonKey(snapshot: ClusterSnapshot, task: Task, slot: readonly Task[])
 async function notesOn(snapshot: ClusterSnapshot, service: Service): Promise<string[]> {
   if (service.isStopped) return [stoppedNote(service)];
   if (isSkipped(service))
-    return [`a rollback restored a spec that has already run: 'tsctl service update --force ${service.spec?.name ?? ''}' runs it again`];
+    return [
+      `a rollback restored a spec that has already run: 'tsctl service update --force ${service.spec?.name ?? ''}' runs it again`,
+    ];
   const notes: string[] = [];
   if (service.isRemoving) notes.push('the service is being removed');
   const { state, message } = service.updateStatus ?? {};

@@ -453,7 +453,10 @@ configs: { page: { content: a }, settings: { content: b } }
   const daemon = aDaemon(aRevision(StackState.DEPLOYED));
   const deploy = (...flags: readonly string[]) =>
     tsctl(daemon, ['stack', 'deploy', '-d', '-c', join(folder, 'compose.yaml'), ...flags, 'shop']);
-  t.regex((await deploy('--only', 'wbe')).err, /--only wbe: no such service: the files have (web, db|db, web)/);
+  t.regex(
+    (await deploy('--only', 'wbe')).err,
+    /--only wbe: no such service: the files have (web, db|db, web)/,
+  );
   t.regex((await deploy('--only', 'web', '--prune')).err, /cannot be used with/);
   t.is((await deploy('--only', 'web')).code, 0);
   const sent = daemon.requests.filter(({ path }) => path.endsWith('DeployStack'));
@@ -461,7 +464,10 @@ configs: { page: { content: a }, settings: { content: b } }
   const { services, networks, volumes, configs } = StackSpec.create(spec);
   const parts = [...services, ...networks, ...volumes, ...configs.map((one) => one.spec)];
   t.deepEqual([sent.length, isPartial], [1, true]);
-  t.deepEqual(parts.map((one) => one?.name), ['shop_web', 'shop_front', 'shop_page']);
+  t.deepEqual(
+    parts.map((one) => one?.name),
+    ['shop_web', 'shop_front', 'shop_page'],
+  );
 });
 
 test('stop and start wait for the managers, and report failures and other commands', async (t) => {
@@ -479,7 +485,10 @@ test('stop and start wait for the managers, and report failures and other comman
   };
   const stop = ['stop', '-q', 'shop'];
   t.like(await run(stop, { state: STOPPING }, { state: STOPPED }), { code: 0, out: 'shop\n' });
-  t.regex((await run(stop, { state: STOPPING }, { state: STARTING })).err, /was started in the meantime/);
+  t.regex(
+    (await run(stop, { state: STOPPING }, { state: STARTING })).err,
+    /was started in the meantime/,
+  );
   const failure = { state: STARTED, failedService: 'shop_web', message: 'no luck' };
   const failed = await run(['start', '-q', 'shop'], { state: STARTING }, failure);
   t.is(failed.code, 1);

@@ -47,7 +47,9 @@ async function deployed(services: readonly ServiceSpec[]): Promise<StackWorld> {
   const world = await StackWorld.make();
   world.agents.fate = (task) => {
     if (imageOf(task) === 'bad') return { afterMs: 100, state: TaskState.FAILED };
-    return imageOf(task).startsWith('once:') ? { afterMs: 100, state: TaskState.COMPLETE } : undefined;
+    return imageOf(task).startsWith('once:')
+      ? { afterMs: 100, state: TaskState.COMPLETE }
+      : undefined;
   };
   await world.deploy(services, { volumes: [VolumeSpec.create({ name: 'shop_data' })] });
   await world.settled();
@@ -55,7 +57,11 @@ async function deployed(services: readonly ServiceSpec[]): Promise<StackWorld> {
 }
 
 const reached = (world: StackWorld, state: StackRunState): Promise<unknown> =>
-  world.clock.until(() => world.stack()?.runStatus?.state === state, 600_000, 'the run state is reached');
+  world.clock.until(
+    () => world.stack()?.runStatus?.state === state,
+    600_000,
+    'the run state is reached',
+  );
 const requestStop = (world: StackWorld, isRestart = false): Promise<unknown> =>
   world.ask('stopStack', StopStackRequest.create({ ref: 'shop', isRestart }));
 
@@ -118,7 +124,10 @@ test('a stopped stack runs nothing, and starts as it was', async (t) => {
   const created = world.createdTasks();
   await world.clock.advance(3_600_000);
   t.deepEqual([world.images(), created], [{}, []]);
-  const why = await world.ask('explainPlacement', ExplainPlacementRequest.create({ ref: 'shop_web' }));
+  const why = await world.ask(
+    'explainPlacement',
+    ExplainPlacementRequest.create({ ref: 'shop_web' }),
+  );
   t.like(why as ExplainPlacementResponse, {
     desired: 0,
     notes: ["stack shop is stopped: the service gets no tasks until 'tsctl stack start shop'"],
@@ -130,13 +139,17 @@ test('a stopped stack runs nothing, and starts as it was', async (t) => {
   t.deepEqual([world.images(), volumes()], before);
   t.false(created.some((one) => one.includes('once:')));
   await world.clock.advance(600_000);
-  t.deepEqual(created.filter((one) => one.includes('once:')), ['shop_cron once:cron']);
+  t.deepEqual(
+    created.filter((one) => one.includes('once:')),
+    ['shop_cron once:cron'],
+  );
 });
 
 test('a start reports the service that fails, and its dependents follow once it works', async (t) => {
   const world = await deployed(shop());
   await stop(world);
-  world.agents.fate = (task) => (imageOf(task) === 'db:1' ? { afterMs: 0, state: TaskState.FAILED } : undefined);
+  world.agents.fate = (task) =>
+    imageOf(task) === 'db:1' ? { afterMs: 0, state: TaskState.FAILED } : undefined;
   await start(world);
   t.is(world.stack()?.runStatus?.failedService, 'shop_db');
   world.breakImage('');
@@ -147,7 +160,10 @@ test('a start reports the service that fails, and its dependents follow once it 
 test('a deployment starts a stopped stack; if it fails, and after a manual rollback, the stack stays stopped', async (t) => {
   const world = await deployed(shop('web:0'));
   await world.deploy(shop());
-  t.regex(await refusal(requestStop(world)), /^FAILED_PRECONDITION: a deployment of stack shop is in progress/);
+  t.regex(
+    await refusal(requestStop(world)),
+    /^FAILED_PRECONDITION: a deployment of stack shop is in progress/,
+  );
   await world.settled();
   await stop(world);
   const created = world.createdTasks();
@@ -169,9 +185,16 @@ test('a partial deployment changes, waits for and rolls back only its own servic
   const world = await deployed(shop());
   const created = world.createdTasks();
   const only = (image: string): Promise<unknown> =>
-    world.deploy(shop(image).slice(0, 1), { secrets: [stackSecret('shop_key', 'x')] }, { isPartial: true });
+    world.deploy(
+      shop(image).slice(0, 1),
+      { secrets: [stackSecret('shop_key', 'x')] },
+      { isPartial: true },
+    );
   t.like(await only('web:2'), { warnings: [] });
-  t.regex(await refusal(only('web:3')), /in progress: wait until it ends, or deploy all of its services$/);
+  t.regex(
+    await refusal(only('web:3')),
+    /in progress: wait until it ends, or deploy all of its services$/,
+  );
   t.is(await world.settled(), 'DEPLOYED');
   const images = (await world.spec())?.services.map(({ task }) => task?.containers[0]?.image);
   t.deepEqual(images, ['web:2', 'once:1', 'db:1'], 'the revision has the whole stack');
@@ -185,7 +208,9 @@ test('a partial deployment changes, waits for and rolls back only its own servic
 
 test('a service that is created like another gets its image digest and registry credentials', async (t) => {
   const registryAuth = RegistryAuth.create({ username: 'me', password: 'secret' });
-  const task = TaskSpec.create({ containers: [ContainerSpec.create({ image: 'app:1', registryAuth })] });
+  const task = TaskSpec.create({
+    containers: [ContainerSpec.create({ image: 'app:1', registryAuth })],
+  });
   const world = await deployed([stackService('shop_web', { spec: { task } })]);
   const imageDigests = [ImageDigest.create({ image: 'app:1', digest: `sha256:${'a'.repeat(64)}` })];
   await world.changeService(world.named('shop_web')?.id ?? '', (one) => ({ ...one, imageDigests }));
