@@ -1,6 +1,6 @@
 import type { Ms, Timer } from '#lib';
 import { backoffMs, deferred, messageOf, sleep, withDeadline } from '#lib';
-import type { AgentState, Assignments, NetworkChanges, Task } from '#proto';
+import type { AgentState, Assignments, NetworkChanges, Task, VolumeReport } from '#proto';
 import { AgentMessage, NetworksApplied, NodeDescription as NodeDescriptionMessage } from '#proto';
 import type { AgentOptions } from './agent-options.ts';
 import { AssignmentOrder } from './session/assignments.ts';
@@ -23,6 +23,8 @@ import type { StreamServer } from './streams/stream-server.ts';
 
 const describePeriodMs: Ms = 20_000;
 const describeDeadlineMs: Ms = 10_000;
+/** A node with more copies of volumes reports none: a part of them would say that the others are missing. */
+const reportedCopiesMax = 2_000;
 /** Maximum number of queued assignment messages; beyond it, the session is reopened. */
 const changesPendingMax = 1_000;
 const bootRetry = { baseMs: 200, maxMs: 5_000, jitter: 0.3 } as const;
@@ -47,6 +49,8 @@ export class Agent {
   readonly #ready = deferred<void>();
   #description = NodeDescriptionMessage.create();
   #describeTimer: Timer | undefined;
+  /** Counts descriptions: one that a later one has overtaken is dropped. */
+  readonly #describing = { begun: 0, done: 0 };
   /** Queue of received messages, which are applied in order. */
   #changes: Promise<void> = Promise.resolve();
   #changesPending = 0;
@@ -107,6 +111,7 @@ export class Agent {
     const imagesChanged = (): void => this.#imageReporter.reportSoon();
     const tasks = (): readonly TaskView[] => this.tasks();
     const volumeStreams = new VolumeStreams(options.files.clusterVolumes, tasks);
+    options.files.clusterVolumes.onChange(() => this.describeNow());
     this.#streams = streamServer(options, tasks, volumeStreams);
     this.#requests = new RequestHandler({
       ...options,
@@ -259,7 +264,7 @@ export class Agent {
     const networks = await storage.loadNetworks();
     if (networks !== undefined) this.#networks.restore(networks);
     await this.#retrying('adopting containers', (signal) => this.#reconciler.adopt(signal));
-    await this.#retrying('describing the host', () => this.#describe());
+    await this.#retrying('describing the host', async () => void (await this.#describe()));
     this.#abort.signal.throwIfAborted();
     log.info('agent started', { tasks: this.#reconciler.taskCount });
     this.#describeAgain();
@@ -283,9 +288,29 @@ export class Agent {
     }
   }
 
-  async #describe(): Promise<void> {
+  /** Whether the description has changed. */
+  async #describe(): Promise<boolean> {
     const { clock, describe } = this.#options;
-    this.#description = await withDeadline(clock, describeDeadlineMs, 'describing', describe());
+    const number = ++this.#describing.begun;
+    const host = await withDeadline(clock, describeDeadlineMs, 'describing', describe());
+    const description = { ...host, volumeReport: await this.#reportVolumes() };
+    if (number < this.#describing.done) return false;
+    this.#describing.done = number;
+    const isChanged = JSON.stringify(description) !== JSON.stringify(this.#description);
+    this.#description = description;
+    return isChanged;
+  }
+
+  async #reportVolumes(): Promise<VolumeReport | undefined> {
+    const { clock, files, log } = this.#options;
+    try {
+      const listing = files.clusterVolumes.report();
+      const report = await withDeadline(clock, describeDeadlineMs, 'listing volumes', listing);
+      return report.copies.length > reportedCopiesMax ? undefined : report;
+    } catch (error) {
+      log.warn('listing cluster volumes failed', { err: messageOf(error) });
+      return undefined;
+    }
   }
 
   /** Reports a change of the host without waiting for the next period. */
@@ -298,11 +323,10 @@ export class Agent {
   #describeAgain(delayMs: Ms = describePeriodMs): void {
     const { clock, log } = this.#options;
     this.#describeTimer = clock.after(delayMs, () => {
-      const before = JSON.stringify(this.#description);
       this.#describe().then(
-        () => {
+        (isChanged) => {
+          if (!isChanged) return;
           const description = this.#description;
-          if (JSON.stringify(description) === before) return;
           this.#session.send(AgentMessage.create({ body: { kind: 'description', description } }));
           if (isolationProblem(description.problems) !== '') this.#reconciler.driveAll();
         },

@@ -203,6 +203,11 @@ const volumeCommands: readonly LeafCommand[] = [
     () => import('./commands/volume-inspect.ts'),
   ),
   leaf('move', 'Move a volume to another node', () => import('./commands/volume-move.ts')),
+  leaf(
+    'adopt',
+    'Use the copy of a volume that a node has',
+    () => import('./commands/volume-adopt.ts'),
+  ),
   leaf('backup', 'Back up a volume', () => import('./commands/volume-backup.ts')),
   leaf('restore', 'Restore a volume from a backup', () => import('./commands/volume-restore.ts')),
   leaf('rm', 'Remove one or more volumes', () => import('./commands/volume-rm.ts'), 'remove'),

@@ -2,7 +2,7 @@
  * Filters: whether a node can run a task, judged by the node alone. Each rule has two forms: a fast
  * predicate for placement, and the message for a node that fails it.
  */
-import { Availability, NodeState, forbiddenOn } from '#proto';
+import { Availability, NodeState, TaintEffect, forbiddenOn } from '#proto';
 import type { Node, Placement, Task } from '#proto';
 import { architectureName, nodeSatisfies, satisfiesConstraints } from './constraint.ts';
 import type { Constraint } from './constraint.ts';
@@ -19,6 +19,18 @@ import { taintText, untolerated } from './toleration.ts';
 
 function isTolerated({ hardTaints }: NodeRecord, { tolerations }: Requirements): boolean {
   return hardTaints.length === 0 || untolerated(hardTaints, tolerations) === undefined;
+}
+
+/** Whether the task returns to the node after its volume could not be moved away. */
+function isFallback(record: NodeRecord, { clusterVolumes, tolerations }: Requirements): boolean {
+  if (clusterVolumes.length === 0 || record.node.status?.state !== NodeState.READY) return false;
+  const isHere = clusterVolumes.some((name) => {
+    const location = record.volumes.get(name);
+    return location?.isFallback === true && location.nodeId === record.id;
+  });
+  if (!isHere) return false;
+  const evicting = record.hardTaints.filter(({ effect }) => effect === TaintEffect.NO_EXECUTE);
+  return untolerated(evicting, tolerations) === undefined;
 }
 
 function supportsPlatform(record: NodeRecord, { platforms }: Requirements): boolean {
@@ -71,8 +83,8 @@ function isNewEnough({ node }: NodeRecord, { agentVersion }: Requirements): bool
 /** Static filters: what does not change while tasks are placed. */
 export function isEligible(record: NodeRecord, requirements: Requirements): boolean {
   return (
-    record.isAvailable &&
-    isTolerated(record, requirements) &&
+    ((record.isAvailable && isTolerated(record, requirements)) ||
+      isFallback(record, requirements)) &&
     matchesNodeAffinity(record.node, requirements.nodeAffinity) &&
     meetsConstraints(record, requirements) &&
     supportsPlatform(record, requirements) &&
@@ -115,8 +127,9 @@ export function satisfiesPlacement(node: Node, placement: Placement | undefined)
 
 /** The first reason why `isEligible` fails. */
 function eligibilityRefusal(record: NodeRecord, requirements: Requirements): Refusal | undefined {
-  if (!record.isAvailable) return refusal('availability', unavailable(record.node));
-  const taint = untolerated(record.hardTaints, requirements.tolerations);
+  const isExempt = isFallback(record, requirements);
+  if (!record.isAvailable && !isExempt) return refusal('availability', unavailable(record.node));
+  const taint = isExempt ? undefined : untolerated(record.hardTaints, requirements.tolerations);
   if (taint !== undefined)
     return refusal('taints', `node(s) had untolerated taint ${taintText(taint)}`);
   if (!matchesNodeAffinity(record.node, requirements.nodeAffinity))

@@ -5,6 +5,8 @@ export interface VolumeLocation {
   readonly nodeId: string;
   /** E.g. "is on host1", or "is being moved to host2". */
   readonly state: string;
+  /** A move has failed: tasks start on the node even if it is drained or paused, or has NoSchedule taints. */
+  readonly isFallback?: boolean;
 }
 
 /** Owned by ClusterView. Volumes that any node can mount are not in it. */

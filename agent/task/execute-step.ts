@@ -7,6 +7,7 @@ import {
   forbiddenOn,
   hasTemplates,
   PublishMode,
+  TaskState,
 } from '#proto';
 import type { NodeDescription, Task, TaskSpec } from '#proto';
 import type { ListeningSockets, NetworkRequest } from '../runtime/network-port.ts';
@@ -53,6 +54,7 @@ export async function executeStep(
   switch (step.kind) {
     case 'image': {
       const { image, registryAuth } = step.container.spec;
+      await createVolumes(host, record, signal);
       await requireAllowed(host, record.task.spec);
       await resolveSpec(host, record);
       const found = host.images.resolve(image, registryAuth, signal).catch((error: unknown) => {
@@ -182,6 +184,24 @@ export function explainMissingImage(task: Task, image: string, error: unknown): 
   );
 }
 
+/** Only until the task is prepared: after that, a missing folder has been lost. */
+const mayCreateVolumes = ({ status }: TaskRecord): boolean => status.state < TaskState.READY;
+
+/**
+ * Creates new cluster volumes before anything else can fail. Below cluster version 3 only their first task may, and
+ * later ones would wait for data that never existed.
+ */
+async function createVolumes(
+  host: TaskHost,
+  record: TaskRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const volume of record.task.volumes)
+    if (volume.isNew && mayCreateVolumes(record))
+      // The step `volumes` tries again, and reports the error.
+      await host.files.clusterVolumes.open(volume, signal).catch(() => undefined);
+}
+
 async function prepareVolumes(
   host: TaskHost,
   record: TaskRecord,
@@ -189,7 +209,7 @@ async function prepareVolumes(
 ): Promise<void> {
   for (const need of volumeNeeds(record.resolvedTask, record.images)) {
     if (record.volumes.has(need.key)) continue;
-    const path = await volumePath(host, record.task, need, signal);
+    const path = await volumePath(host, record, need, signal);
     if (need.content !== undefined)
       await host.runtime.fillVolume({ ...need.content, path }, signal);
     const source = await withFiles(host, record, need, path, signal);
@@ -241,10 +261,11 @@ async function releaseVolumes(host: TaskHost, { task }: TaskRecord): Promise<voi
 /** Empty for a tmpfs. INVALID_SPEC, NOT_FOUND, FAILED_PRECONDITION. */
 async function volumePath(
   host: TaskHost,
-  task: Task,
+  record: TaskRecord,
   need: VolumeNeed,
   signal: AbortSignal,
 ): Promise<string> {
+  const { task } = record;
   switch (need.kind) {
     case 'tmpfs':
       return '';
@@ -258,7 +279,8 @@ async function volumePath(
       const volume = task.volumes.find(({ name }) => name === need.source);
       if (volume === undefined)
         throw new ClusterError('INTERNAL', `volume ${need.source} was not assigned to this node`);
-      return await host.files.clusterVolumes.open(volume, signal);
+      const isNew = volume.isNew && mayCreateVolumes(record);
+      return await host.files.clusterVolumes.open({ ...volume, isNew }, signal);
     }
     case 'anonymous':
       return await host.files.anonymousVolume(task.id, need.key);

@@ -369,6 +369,8 @@ export function actionOnError(
   const text = messageOf(error);
   if (step.kind === 'start') return actionOnStartError(code, text, tries);
   if (temporary.has(code)) return { kind: 'retry' };
+  // The data of a cluster volume is missing: its disk may still be mounted.
+  if (step.kind === 'volumes' && code === 'DATA_LOSS') return { kind: 'retry' };
   if (code === 'REGISTRY_UNAVAILABLE' && tries < triesMax) return { kind: 'retry' };
   if (step.kind === 'attach' && code === 'FAILED_PRECONDITION' && isPortBeingFreed)
     return { kind: 'retry', waitingFor: 'an earlier task to free the published ports' };

@@ -1,8 +1,8 @@
-import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClusterError, messageOf, requireKnownFormat, silentLogger } from '#lib';
+import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger, Ms } from '#lib';
-import type { TaskVolume } from '#proto';
+import type { TaskVolume, VolumeReport, WorkRemoveVolume } from '#proto';
 import { pathExists } from '../host/mounts-io.ts';
 import { storeBackup } from './backup-files-io.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
@@ -10,13 +10,24 @@ import { ignoreMissing, leftovers, removeCopies } from './leftovers-io.ts';
 import { boundFolder, mountStorage, unmountStorage } from './mounted-storage-io.ts';
 import { isPaused } from './pause-io.ts';
 import { VolumeCopier } from './volume-copier-io.ts';
-import { closed, isRemovable, isReplacing, opened } from './volume-state.ts';
+import {
+  readState,
+  removeData,
+  reportOf,
+  requireData,
+  setAside,
+  writeState,
+} from './volume-folder-io.ts';
+import { closed, isCreating, isInTheWay, isRemovable, opened } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
 
 /** Suffix of a volume folder whose data is being deleted. */
 const removedSuffix = '.removed';
 
-/** Under `directory`: `ID/_data` with the files, and `ID/state.json`. `settleMs`: see `RsyncSender`. */
+/**
+ * Under `directory`: `ID/_data` with the files, `ID/state.json`, and `ID/_data.EPOCH` with files that were set aside.
+ * `settleMs`: see `RsyncSender`.
+ */
 export function clusterVolumes(
   directory: string,
   log: Logger = silentLogger,
@@ -39,6 +50,7 @@ class VolumeFolders implements ClusterVolumes {
   readonly #busy = new Map<string, 'reading' | 'writing'>();
   /** Completion of the last short operation on each volume. Serializes tasks that start together. */
   readonly #queues = new Map<string, Promise<void>>();
+  #onChange: (() => void) | undefined;
 
   constructor(directory: string, log: Logger, settleMs: Ms | undefined) {
     this.#directory = directory;
@@ -74,6 +86,14 @@ class VolumeFolders implements ClusterVolumes {
     }
   }
 
+  report(): Promise<VolumeReport> {
+    return reportOf(this.#directory);
+  }
+
+  onChange(listener: () => void): void {
+    this.#onChange = listener;
+  }
+
   async open(volume: TaskVolume, signal: AbortSignal): Promise<string> {
     const { volumeId, options, name } = volume;
     if (Object.keys(options).length > 0) return this.#mounted(volume, signal);
@@ -83,20 +103,28 @@ class VolumeFolders implements ClusterVolumes {
         if (this.#busy.get(volumeId) !== 'reading') await removeCopies(path);
         const before = await readState(path);
         const state = opened(before, volume);
-        if (before !== undefined && isReplacing(before, volume))
-          await rename(data, `${data}.${before.epoch}`).catch(ignoreMissing);
+        if (isCreating(before, volume)) {
+          await setAside(path);
+          await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+          await mkdir(data, { recursive: true });
+        } else await requireData(path);
         await this.#change(path, () => state);
-        await mkdir(data, { recursive: true });
         return data;
       });
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       throw new ClusterError(error.code, `volume ${name}: ${error.message}`, { cause: error });
+    } finally {
+      // The folder may have vanished, or come back.
+      this.#onChange?.();
     }
   }
 
   close(volumeId: string, epoch: number): Promise<void> {
-    return this.#brief(volumeId, (path) => this.#change(path, (state) => closed(state, epoch)));
+    return this.#brief(volumeId, async (path) => {
+      await requireData(path);
+      await this.#change(path, (state) => closed(state, epoch));
+    });
   }
 
   release(volumeId: string, isUsed: () => boolean): Promise<void> {
@@ -106,9 +134,11 @@ class VolumeFolders implements ClusterVolumes {
     });
   }
 
-  async remove({ volumeId, epoch }: { volumeId: string; epoch: number }): Promise<void> {
+  async remove(request: WorkRemoveVolume): Promise<void> {
+    const { volumeId } = request;
     await this.#exclusive(volumeId, async (path) => {
-      if (!isRemovable(await readState(path), epoch)) return;
+      if (!isRemovable(await readState(path), request)) return;
+      if (request.isLeftover) return removeData(path);
       // Otherwise the files on a server would be deleted.
       await unmountStorage(path);
       // Renamed first, so that an interrupted removal leaves no partial volume under its name.
@@ -116,6 +146,7 @@ class VolumeFolders implements ClusterVolumes {
       await rename(path, old).catch(ignoreMissing);
       await rm(old, { recursive: true, force: true });
     });
+    this.#onChange?.();
   }
 
   #take(volumeId: string, how: 'reading' | 'writing'): string {
@@ -181,22 +212,9 @@ class VolumeFolders implements ClusterVolumes {
     const state = next(before);
     if (JSON.stringify(before) === JSON.stringify(state)) return;
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    await mkdir(path, { recursive: true });
-    const temporary = join(path, 'state.new');
-    const file = await open(temporary, 'w', 0o600);
-    try {
-      await file.writeFile(JSON.stringify(state));
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await rename(temporary, join(path, 'state.json'));
-    const folder = await open(path, 'r');
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
+    if (state.phase === 'receiving' && isInTheWay(before, state.epoch)) await setAside(path);
+    await writeState(path, state);
+    this.#onChange?.();
   }
 
   async #mounted(volume: TaskVolume, signal: AbortSignal): Promise<string> {
@@ -217,18 +235,5 @@ async function asRuntimeError<T>(work: () => Promise<T>): Promise<T> {
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     throw new ClusterError('RUNTIME_ERROR', messageOf(error), { cause: error });
-  }
-}
-
-/** NEWER_FORMAT if a newer version has written it. */
-async function readState(path: string): Promise<VolumeState | undefined> {
-  const file = join(path, 'state.json');
-  try {
-    const state = JSON.parse(await readFile(file, 'utf8')) as VolumeState;
-    requireKnownFormat(file, state);
-    return state;
-  } catch (error) {
-    ignoreMissing(error);
-    return undefined;
   }
 }

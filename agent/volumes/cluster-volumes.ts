@@ -1,6 +1,7 @@
 /** Port for the data of cluster volumes on this host. Real: `cluster-volumes-io.ts`. */
 import type {
   TaskVolume,
+  VolumeReport,
   WorkReceiveVolume,
   WorkRemoveVolume,
   WorkSendVolume,
@@ -9,7 +10,14 @@ import type {
 
 /** Calls for one volume do not overlap: UNAVAILABLE while another is in progress. RUNTIME_ERROR for host errors. */
 export interface ClusterVolumes {
-  /** The path for containers; created for a new volume. FAILED_PRECONDITION if the data is elsewhere. */
+  /** The copies on this host. */
+  report(): Promise<VolumeReport>;
+  /** `listener` is called when the report may have changed. Replaces the previous one. */
+  onChange(listener: () => void): void;
+  /**
+   * The path for containers; created for a new volume. FAILED_PRECONDITION if the data is elsewhere, DATA_LOSS if it is
+   * missing.
+   */
   open(volume: TaskVolume, signal: AbortSignal): Promise<string>;
   /** From now on tasks up to this epoch cannot use the data here. */
   close(volumeId: string, epoch: number): Promise<void>;

@@ -96,7 +96,7 @@ cat >/dev/null
 /** Writes everything on the folder's file system to its disk. */
 export const flushScript = 'sync -f "$1"';
 
-/** Replaces all files with an archive's files, once it is complete. Arguments: volume folder. */
+/** Replaces all files with an archive's files, once it is complete. Arguments: volume folder, a name to keep the old files under or `_old`. */
 export const restoreScript = `
 set -euo pipefail
 cd "$1"
@@ -108,7 +108,7 @@ last=$(tar --extract --file=- --xattrs --xattrs-include='*' --acls --numeric-own
 cat >/dev/null
 cd ..
 sync -f .
-[ ! -e _data ] || mv _data _old
+[ ! -e _data ] || mv _data "$2"
 mv _new _data
 sync -f .
 rm -rf _old

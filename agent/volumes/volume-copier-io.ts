@@ -4,7 +4,7 @@
  * message. Otherwise the last copy is a tar archive of all files, in the format that every version knows.
  */
 import { randomUUID } from 'node:crypto';
-import { access, mkdir } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
@@ -22,6 +22,7 @@ import { writingTo } from './disk-space-io.ts';
 import { keepData, removeCopies } from './leftovers-io.ts';
 import { feedTo, outputOf, runScript } from './pipe-io.ts';
 import { RsyncSender, receivePass, rsyncVersion } from './rsync-io.ts';
+import { asideName, requireData } from './volume-folder-io.ts';
 import { received, receiving } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
 
@@ -71,10 +72,7 @@ export class VolumeCopier {
     const { path, release } = this.#folders.read(volumeId);
     const data = join(path, '_data');
     try {
-      await keepData(path);
-      await access(data).catch((cause: unknown) => {
-        throw new ClusterError('DATA_LOSS', `the volume's folder ${data} is missing`, { cause });
-      });
+      await requireData(path);
       if (mode === VolumeSendMode.ARCHIVE) yield* archive(path, pids, this.#settleMs, signal);
       else if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
         yield* this.#sendPass(request, data, replies, signal);
@@ -119,7 +117,7 @@ export class VolumeCopier {
   }
 
   receive(
-    { volumeId, epoch, mode }: WorkReceiveVolume,
+    { volumeId, epoch, mode, keepsData }: WorkReceiveVolume,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
     reply?: Reply,
@@ -128,8 +126,9 @@ export class VolumeCopier {
       if (mode === VolumeSendMode.ARCHIVE) {
         await keepData(path);
         try {
+          const old = keepsData ? await asideName(path) : '_old';
           await writingTo(path, () =>
-            feedTo('restoring the volume', restoreScript, [path], chunks, signal),
+            feedTo('restoring the volume', restoreScript, [path, old], chunks, signal),
           );
         } catch (error) {
           await removeCopies(path);

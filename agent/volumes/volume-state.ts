@@ -3,7 +3,8 @@
  * write to the same volume, whatever the managers have missed or repeated.
  */
 import { ClusterError } from '#lib';
-import type { TaskVolume } from '#proto';
+import { CopyPhase } from '#proto';
+import type { TaskVolume, WorkRemoveVolume } from '#proto';
 
 export interface VolumeState {
   /** Incremented by the managers whenever the data moves to another node or is replaced. */
@@ -17,21 +18,40 @@ export interface VolumeState {
   readonly copy: string;
 }
 
+/** The phases as they are reported to the managers. */
+export const copyPhases: Readonly<Record<VolumeState['phase'], CopyPhase>> = {
+  open: CopyPhase.OPEN,
+  closed: CopyPhase.CLOSED,
+  receiving: CopyPhase.RECEIVING,
+  received: CopyPhase.RECEIVED,
+};
+
+/** Tasks wait after this error, since the data may come back. `folder`: where it should be. */
+export const missingData = (folder: string): ClusterError =>
+  new ClusterError('DATA_LOSS', `its data is missing on this node (${folder})`);
+
 function refused(message: string): ClusterError {
   return new ClusterError('FAILED_PRECONDITION', message);
 }
 
-type Opening = Pick<TaskVolume, 'epoch' | 'isNew'>;
+type Opening = Pick<TaskVolume, 'epoch' | 'isNew' | 'sinceEpoch'>;
 
 /** Whether the host has data that does not belong to the new volume. */
 export function isReplacing(state: VolumeState | undefined, { epoch, isNew }: Opening): boolean {
   return isNew && state !== undefined && state.epoch < epoch;
 }
 
-/** The state after a task begins to use the volume. FAILED_PRECONDITION if it must not. */
+/** Whether a task gets an empty folder. All others need the data. */
+export function isCreating(state: VolumeState | undefined, volume: Opening): boolean {
+  return volume.isNew && (state === undefined || isReplacing(state, volume));
+}
+
+/** The state after a task begins to use the volume. FAILED_PRECONDITION if it must not, DATA_LOSS if it must wait. */
 export function opened(state: VolumeState | undefined, volume: Opening): VolumeState {
   const { epoch } = volume;
   if (state === undefined || isReplacing(state, volume)) return { epoch, phase: 'open', copy: '' };
+  if (state.epoch > 0 && state.epoch < volume.sinceEpoch)
+    throw new ClusterError('DATA_LOSS', 'this node has only an outdated copy of its data');
   if (state.phase === 'receiving') throw refused('its data is not complete on this node');
   if (epoch < state.epoch || (state.phase === 'closed' && epoch === state.epoch))
     throw refused('its data has moved to another node, or was replaced');
@@ -54,8 +74,16 @@ export function receiving(state: VolumeState | undefined, epoch: number): Volume
     (epoch === state.epoch && (state.phase === 'open' || state.phase === 'closed'))
   )
     throw refused('the request is outdated');
-  const isContinued = state.phase === 'receiving' || state.phase === 'received';
-  return { epoch, phase: 'receiving', copy: isContinued ? state.copy : '' };
+  return { epoch, phase: 'receiving', copy: isInTheWay(state, epoch) ? '' : state.copy };
+}
+
+/**
+ * Whether the host has complete data that a copy with this epoch would overwrite. It is set aside: it may be the only
+ * copy, and the managers of a restored cluster may not know of it.
+ */
+export function isInTheWay(state: VolumeState | undefined, epoch: number): boolean {
+  if (state === undefined || state.phase === 'receiving') return false;
+  return state.phase !== 'received' || state.epoch !== epoch;
 }
 
 /**
@@ -66,7 +94,12 @@ export function received(state: VolumeState, copy: string, isFinal: boolean): Vo
   return isFinal ? { ...state, phase: 'received' } : { ...state, copy };
 }
 
-/** Whether the managers may delete the data that had this epoch. */
-export function isRemovable(state: VolumeState | undefined, epoch: number): boolean {
-  return state === undefined || state.epoch <= epoch;
+/** Whether the request may delete the data. A move leaves only its closed source, or its target. */
+export function isRemovable(
+  state: VolumeState | undefined,
+  { epoch, isLeftover }: WorkRemoveVolume,
+): boolean {
+  if (state === undefined) return true;
+  if (!isLeftover || state.phase === 'receiving') return state.epoch <= epoch;
+  return state.phase !== 'open' && state.epoch === epoch;
 }

@@ -1,21 +1,28 @@
 import { ControlService, Volume } from '#proto';
-import type { VolumeBackupPolicy } from '#proto';
+import type { Node, VolumeBackupPolicy } from '#proto';
+import { listNodes } from '../client/lists.ts';
 import type { CommandModule } from '../command.ts';
 import { addExamples } from '../flags/shared-flags.ts';
 import { addFormatFlag } from '../output/format.ts';
 import { forEach, inspectAll } from '../output/inspect.ts';
 import { humanBytes, shortDuration } from '../output/units.ts';
-import { hostnamesOf, moveText, nameOf, placeOf, printable } from '../volume/volumes.ts';
+import { describeCopies } from '../volume/describe-copies.ts';
+import { moveText, nameOf, placeOf, printable } from '../volume/volumes.ts';
 
 interface Options {
   readonly pretty?: boolean;
   readonly format?: string;
 }
 
+const labelWidth = 14;
+const unlocated = "unknown since the cluster was restored: see 'tsctl why SERVICE'";
+
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('The output includes the node that holds the data and the progress of any move.')
+      .description(
+        'The output includes the node that holds the data, the progress of any move, and other copies.',
+      )
       .argument('<VOLUME...>', 'names or IDs of volumes')
       .option('--pretty', 'print the information in a human-friendly format');
     addFormatFlag(command, 'json', '-f, ');
@@ -29,26 +36,22 @@ export const command: CommandModule = {
         });
         return;
       }
-      const hostnames = await hostnamesOf(connection);
+      const nodes = await listNodes(connection);
       await forEach(cli, refs, async (ref) => {
         const { volume, services } = await connection.call(ControlService.getVolume, { ref });
-        if (volume !== undefined) cli.terminal.out(pretty(volume, services, hostnames));
+        if (volume !== undefined) cli.terminal.out(pretty(volume, services, nodes));
       });
     });
   },
 };
 
-function pretty(
-  volume: Volume,
-  services: readonly string[],
-  hostnames: ReadonlyMap<string, string>,
-): string {
-  const { id, spec, meta, oldCopies, lastBackup } = volume;
+function pretty(volume: Volume, services: readonly string[], nodes: readonly Node[]): string {
+  const { id, spec, meta, search, lastBackup } = volume;
+  const hostnames = new Map(nodes.map((node) => [node.id, node.description?.hostname || node.id]));
   const pairs = (map: Readonly<Record<string, string>> = {}): string =>
     Object.entries(map)
       .map(([key, value]) => `${key}=${value}`)
       .join(', ');
-  const copies = oldCopies.map(({ nodeId }) => hostnames.get(nodeId) ?? nodeId);
   const backup =
     lastBackup === undefined || lastBackup.atMs === 0
       ? ''
@@ -59,9 +62,9 @@ function pretty(
     ['Labels', pairs(spec?.labels)],
     ['Options', pairs(spec?.options)],
     ['Shared', spec?.isShared === true ? 'yes' : ''],
-    ['Node', placeOf(volume, hostnames)],
-    ['Move', moveText(volume)],
-    ['Old copies', copies.join(', ')],
+    ['Node', search === undefined ? placeOf(volume, hostnames) : unlocated],
+    ['Move', moveText(volume, hostnames)],
+    ['Old copies', describeCopies(volume, nodes).join(`\n${' '.repeat(labelWidth)}`)],
     ['Backups', scheduleText(spec?.backup, hostnames)],
     ['Last backup', backup],
     ['Backup error', lastBackup?.error ?? ''],
@@ -69,7 +72,7 @@ function pretty(
     ['Services', services.join(', ')],
   ];
   const shown = lines.filter(([, value]) => value !== '');
-  return `${shown.map(([name, value]) => `${`${name}:`.padEnd(14)}${value}`).join('\n')}\n\n`;
+  return `${shown.map(([name, value]) => `${`${name}:`.padEnd(labelWidth)}${value}`).join('\n')}\n\n`;
 }
 
 function scheduleText(

@@ -19,7 +19,16 @@ export function clusterVolumes(connection: Connection): Promise<readonly Volume[
 /** Why the data is still on the node that is being drained. */
 export function whyVolumeLeft(volume: Volume, node: Node): string {
   if (node.status?.state !== NodeState.READY) return 'the node must be up to send it';
-  if ((volume.move?.nodeId ?? '') !== '') return moveText(volume);
+  if ((volume.move?.nodeId ?? '') !== '') return moveText(volume, new Map());
+  const failed = volume.failedMoves.at(-1);
+  if (failed !== undefined)
+    return `its last move failed: ${failed.error}; start another with 'tsctl volume move ${nameOf(volume)} NODE'`;
+  const copies = node.description?.volumeReport?.copies;
+  if (
+    volume.search !== undefined ||
+    copies?.some(({ volumeId }) => volumeId === volume.id) === false
+  )
+    return "its data has not been found: see 'tsctl why SERVICE'";
   return "no other node can run its tasks: see 'tsctl node ls' and the constraints of its service";
 }
 

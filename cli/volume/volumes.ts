@@ -24,14 +24,26 @@ export async function hostnamesOf(connection: Connection): Promise<ReadonlyMap<s
 }
 
 /** E.g. "host1", or "host1 -> host2" during a move. */
-export function placeOf({ nodeId, move }: Volume, hostnames: ReadonlyMap<string, string>): string {
+export function placeOf(
+  { nodeId, move, search }: Volume,
+  hostnames: ReadonlyMap<string, string>,
+): string {
+  if (search !== undefined) return 'unknown';
   const host = (id: string): string => hostnames.get(id) ?? id;
   return move === undefined ? host(nodeId) : `${host(nodeId)} -> ${host(move.nodeId) || '?'}`;
 }
 
-/** One line about a move; empty without one. */
-export function moveText({ move }: Volume): string {
-  if (move === undefined) return '';
+/** One line about the present move, or the last one that failed; empty without either. */
+export function moveText(
+  { move, failedMoves }: Volume,
+  hostnames: ReadonlyMap<string, string>,
+): string {
+  if (move === undefined) {
+    const failed = failedMoves.at(-1);
+    if (failed === undefined) return '';
+    if (failed.nodeId === '') return 'cancelled';
+    return `failed, to ${hostnames.get(failed.nodeId) ?? failed.nodeId}: ${failed.error}`;
+  }
   const state =
     move.phase === VolumeMovePhase.AHEAD
       ? 'copying while its tasks run'

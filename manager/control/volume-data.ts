@@ -1,7 +1,9 @@
 /** Moves, backs up and restores volume data. */
 import { ClusterError } from '#lib';
 import {
+  AdoptVolumeResponse,
   Availability,
+  CancelVolumeMoveResponse,
   MoveVolumeResponse,
   NodeState,
   RestoreVolumeResponse,
@@ -12,13 +14,23 @@ import {
   WorkReceiveVolume,
   WorkSendVolume,
 } from '#proto';
-import type { Node, RestoreVolumeHeader, RestoreVolumeRequest, Volume } from '#proto';
+import type { Node, RestoreVolumeHeader, RestoreVolumeRequest, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import { parseStoreUrl } from '#validation';
 import { untilConnected } from '../agent-requests/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
+import { isWanted } from '../tasks/task-state.ts';
 import {
   NodeTransfers,
+  adoptCopy,
+  cancelMove,
+  companions,
+  endangersKept,
+  heldCopy,
+  isComplete,
+  isMissing,
+  isRestoredInPlace,
+  isUnprepared,
   isLost,
   archiveKey,
   backupKey,
@@ -32,7 +44,10 @@ import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { findNode, findVolume } from './refs.ts';
 
-type VolumeDataHandlers = Pick<ControlHandlers, 'moveVolume' | 'backupVolume' | 'restoreVolume'>;
+type VolumeDataHandlers = Pick<
+  ControlHandlers,
+  'moveVolume' | 'cancelVolumeMove' | 'adoptVolume' | 'backupVolume' | 'restoreVolume'
+>;
 
 const nameOf = ({ spec, id }: Volume): string => spec?.name ?? id;
 const hostOf = (node: Node): string => node.description?.hostname || node.id;
@@ -48,9 +63,17 @@ function requireData(volume: Volume): void {
     );
 }
 
+function requireLocated(volume: Volume): void {
+  if (volume.search !== undefined)
+    throw refused(
+      `the data of volume ${nameOf(volume)} has not been located since the cluster was restored: see 'tsctl volume inspect --pretty ${nameOf(volume)}'`,
+    );
+}
+
 /** The ready node with the data. */
 function sourceOf(tx: ReadTransaction, volume: Volume): Node {
   requireData(volume);
+  requireLocated(volume);
   if (volume.nodeId === '') throw refused(`volume ${nameOf(volume)} has no data yet`);
   const node = tx.get('node', volume.nodeId);
   if (node?.status?.state === NodeState.READY) return node;
@@ -81,40 +104,106 @@ function startMove(tx: WriteTransaction, ref: string, nodeRef: string, nowMs: nu
   const node = findNode(tx, nodeRef);
   requireData(volume);
   requireUsableNode(node);
+  requireLocated(volume);
   if (volume.nodeId === node.id)
     throw refused(`volume ${nameOf(volume)} is already on ${hostOf(node)}`);
   if (volume.nodeId === '')
     throw refused(`volume ${nameOf(volume)} has no data yet: its first task determines its node`);
-  if (volume.move !== undefined)
+  if (node.spec?.availability !== Availability.ACTIVE)
     throw refused(
-      `volume ${nameOf(volume)} is being moved: see 'tsctl volume inspect ${nameOf(volume)}'`,
+      `node ${hostOf(node)} is drained or paused: choose another one, or run 'tsctl node uncordon ${hostOf(node)}'`,
     );
-  sourceOf(tx, volume);
-  const isUsed = usersOf(tx, volume).length > 0;
-  const move = VolumeMove.create({
-    nodeId: node.id,
-    phase: isUsed ? VolumeMovePhase.AHEAD : VolumeMovePhase.FINAL,
-    startedAtMs: nowMs,
-    isRequested: true,
-  });
-  const oldCopies = volume.oldCopies.filter(({ nodeId }) => nodeId !== node.id);
-  tx.update('volume', { ...volume, move, oldCopies });
+  const tasks = tasksOf(tx, volume);
+  const unfit = tasks.find((task) => isWanted(task) && !acceptsTask(node, task));
+  if (unfit !== undefined)
+    throw refused(
+      `service ${unfit.serviceName} cannot run on ${hostOf(node)}, so volume ${nameOf(volume)} would move back:` +
+        " check the service's constraints and the node's taints",
+    );
+  for (const one of movedTogether(tx, volume, tasks)) {
+    if (one.move !== undefined)
+      throw refused(
+        `volume ${nameOf(one)} is being moved: wait, or run 'tsctl volume move --cancel ${nameOf(one)}'`,
+      );
+    sourceOf(tx, one);
+    requireKeptSafe(one, node);
+    const isUsed = usersOf(tx, one).length > 0;
+    const move = VolumeMove.create({
+      nodeId: node.id,
+      phase: isUsed ? VolumeMovePhase.AHEAD : VolumeMovePhase.FINAL,
+      startedAtMs: nowMs,
+      isRequested: true,
+    });
+    tx.update('volume', { ...one, move, failedMoves: [] });
+  }
+  return volume.id;
+}
+
+const tasksOf = (tx: ReadTransaction, volume: Volume): readonly Task[] => [
+  ...usersOf(tx, volume),
+  ...waitingFor(tx, volume),
+];
+
+/** The volume, and the others of its tasks on the same node: a task needs all of them in one place. */
+function movedTogether(tx: ReadTransaction, volume: Volume, tasks: readonly Task[]): Volume[] {
+  const others = tasks.flatMap((task) => companions(tx, task, volume));
+  const here = [volume, ...others].filter(({ nodeId }) => nodeId === volume.nodeId);
+  return [...new Map(here.map((one) => [one.id, one])).values()];
+}
+
+function endMove(tx: WriteTransaction, ref: string, nowMs: number): string {
+  const volume = findVolume(tx, ref);
+  if (volume.move === undefined) throw refused(`volume ${nameOf(volume)} is not being moved`);
+  for (const one of movedTogether(tx, volume, tasksOf(tx, volume)))
+    if (one.move !== undefined) tx.update('volume', cancelMove(one, nowMs));
+  return volume.id;
+}
+
+function requireKeptSafe(volume: Volume, node: Node): void {
+  if (endangersKept(volume, node))
+    throw refused(
+      `node ${hostOf(node)} would overwrite its kept copy of volume ${nameOf(volume)}: update its tesserad, or choose another node`,
+    );
+}
+
+/** FAILED_PRECONDITION while the data that is in use cannot be replaced. Tasks that wait for missing data do not count. */
+function requireReplaceable(tx: ReadTransaction, volume: Volume): void {
+  requireData(volume);
+  const name = nameOf(volume);
+  if (volume.move !== undefined && !isLost(volume, (id) => tx.get('node', id)))
+    throw refused(`volume ${name} is being moved: try again when that is done`);
+  const node = tx.get('node', volume.nodeId);
+  if (node?.status?.state !== NodeState.READY) return;
+  const user = usersOf(tx, volume).find((task) => !isUnprepared(task) || !isMissing(volume, node));
+  if (user !== undefined)
+    throw refused(
+      `volume ${name} is in use: stop its tasks first, e.g. 'tsctl service scale ${user.serviceName}=0'`,
+    );
+}
+
+function adopt(tx: WriteTransaction, ref: string, nodeRef: string): string {
+  const volume = findVolume(tx, ref);
+  const node = findNode(tx, nodeRef);
+  const name = nameOf(volume);
+  requireUsableNode(node);
+  // An older agent reports no copies, so the record is all there is.
+  const isConfirmed = node.id === volume.nodeId && volume.search !== undefined;
+  const held = heldCopy(volume, node);
+  const isUnreported = isConfirmed && node.description?.volumeReport === undefined;
+  if (!isUnreported && (held === undefined || !isComplete(held)))
+    throw refused(
+      `node ${hostOf(node)} has no complete copy of volume ${name} in its folder _data: see 'tsctl volume inspect --pretty ${name}'`,
+    );
+  if (isRestoredInPlace(volume, node))
+    throw refused(`volume ${name} already uses the copy on ${hostOf(node)}`);
+  if (!isConfirmed) requireReplaceable(tx, volume);
+  tx.update('volume', adoptCopy(volume, node.id, [...tx.list('node')]));
   return volume.id;
 }
 
 /** The node to restore to: the requested one, else the volume's current node, or any ready node if that is lost. */
 function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: string): Node {
-  requireData(volume);
-  const name = nameOf(volume);
-  if (volume.move !== undefined && !isLost(volume, (id) => tx.get('node', id)))
-    throw refused(`volume ${name} is being moved: try again when that is done`);
-  const [user] = usersOf(tx, volume).filter(
-    ({ nodeId }) => tx.get('node', nodeId)?.status?.state === NodeState.READY,
-  );
-  if (user !== undefined)
-    throw refused(
-      `volume ${name} is in use: stop its tasks first, e.g. 'tsctl service scale ${user.serviceName}=0'`,
-    );
+  requireReplaceable(tx, volume);
   const chosen = nodeRef === '' ? tx.get('node', volume.nodeId) : findNode(tx, nodeRef);
   if (chosen !== undefined && (nodeRef !== '' || chosen.status?.state === NodeState.READY)) {
     requireUsableNode(chosen);
@@ -155,10 +244,14 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       return { volume: found, node: restoreTarget(tx, found, header.nodeRef) };
     });
     await untilConnected(work, clock, [node]);
-    const next = restoredVolume(volume, node.id);
+    const nodes = store.view((tx) => [...tx.list('node')]);
+    const { epoch } = restoredVolume(volume, node, nodes);
+    const keepsData = !isRestoredInPlace(volume, node);
+    if (keepsData) requireKeptSafe(volume, node);
     const request = WorkReceiveVolume.create({
       volumeId: volume.id,
-      epoch: next.epoch,
+      epoch,
+      keepsData,
       mode: VolumeSendMode.ARCHIVE,
     });
     if (header.url === '') await transfers.receive(node.id, request, signal, () => chunks);
@@ -174,7 +267,7 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       if (current.epoch !== volume.epoch || current.nodeId !== volume.nodeId)
         throw refused(`volume ${nameOf(volume)} was used or moved in the meantime: try again`);
       restoreTarget(tx, current, node.id);
-      tx.update('volume', { ...restoredVolume(current, node.id), epoch: next.epoch });
+      tx.update('volume', restoredVolume(current, node, nodes));
     });
     log.info('volume restored', { id: volume.id, nodeId: node.id });
     return committed(result, 'volume', volume.id);
@@ -183,6 +276,19 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
     async moveVolume({ ref, nodeRef }) {
       const result = await store.update((tx) => startMove(tx, ref, nodeRef, clock.now()));
       return MoveVolumeResponse.create({ volume: committed(result, 'volume', result.value) });
+    },
+
+    async cancelVolumeMove({ ref }) {
+      const result = await store.update((tx) => endMove(tx, ref, clock.now()));
+      log.info('volume move cancelled', { id: result.value });
+      return CancelVolumeMoveResponse.create({ volume: committed(result, 'volume', result.value) });
+    },
+
+    async adoptVolume({ ref, nodeRef }) {
+      const result = await store.update((tx) => adopt(tx, ref, nodeRef));
+      const volume = committed(result, 'volume', result.value);
+      log.info('volume copy adopted', { id: volume.id, nodeId: volume.nodeId });
+      return AdoptVolumeResponse.create({ volume });
     },
 
     async *backupVolume(request, { signal }) {

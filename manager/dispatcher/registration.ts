@@ -7,7 +7,8 @@ import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 /** Maximum sessions one node may open within `windowMs`; more fail with UNAVAILABLE. */
 const registrationsMax = 20;
 const windowMs: Ms = 10_000;
-const descriptionBytesMax = 65_536;
+/** Two thirds are for the report of volumes. */
+const descriptionBytesMax = 196_608;
 const hostnameLengthMax = 253;
 const tunnelKeysMax = 2;
 const tunnelKeyBytes = 32;

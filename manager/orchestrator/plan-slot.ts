@@ -102,7 +102,7 @@ function judgeNode(context: PlanContext, service: Service, task: Task): NodeVerd
   if (node === undefined) return leave('node was removed');
   if (node.status?.state === NodeState.DOWN) return judgeDownNode(context, service, task, node);
   const volumes = task.volumes.length === 0 ? undefined : context.volumeVerdict?.(task);
-  if (volumes === 'gone') return leave('its volume was replaced by one on another node');
+  if (volumes === 'gone') return leave('the data of its volume was replaced');
   const isDrained = node.spec?.availability === Availability.DRAIN;
   if (!isDrained && volumes !== 'leave') return stay;
   // Its data is copied first, while it runs.

@@ -173,9 +173,12 @@ export class ServiceOrchestrator implements LeaderLoop {
         this.#markTask(event.kind, event.object, event.old);
         break;
       case 'volume':
-        if (event.kind === 'update' && isLeaving(event.object))
-          this.#dirtyNodes.add(event.object.nodeId);
-        if (event.kind === 'update' && ![event.object.nodeId, ''].includes(event.old.nodeId))
+        if (event.kind !== 'update' || event.old.nodeId === '') break;
+        if (
+          isLeaving(event.object) ||
+          event.object.epoch !== event.old.epoch ||
+          event.object.nodeId !== event.old.nodeId
+        )
           this.#dirtyNodes.add(event.old.nodeId);
         break;
       case 'cluster':

@@ -11,6 +11,7 @@ import { storeVersion } from '../store/stored-versions.ts';
 import { tableNames } from '../store/tables.ts';
 import type { AnyObject } from '../store/types.ts';
 import { clusterVersionOf } from '../store/version-gate.ts';
+import { isMountedAnywhere } from '../volumes/location.ts';
 import { settingsCommand, withSettingsOf } from './node-settings.ts';
 
 /**
@@ -86,7 +87,9 @@ function wasManager(node: Node): boolean {
 function mayRun(task: Task, workers: ReadonlySet<string>): boolean {
   const state = task.status?.state ?? TaskState.NEW;
   const isLive = state <= TaskState.RUNNING && task.desiredState <= TaskState.RUNNING;
-  return isLive && workers.has(task.nodeId);
+  // It would open data that may be outdated by now.
+  const mayOpenVolumes = task.volumes.length > 0 && state < TaskState.RUNNING;
+  return isLive && !mayOpenVolumes && workers.has(task.nodeId);
 }
 
 /** For each slot that keeps its addresses, the last task that held them. */
@@ -146,6 +149,17 @@ export function restoredState(
   for (const { id } of removed) next.delete('node', id);
   const manager = withSettingsOf(self.node, removed);
   next.put('node', stamp(manager));
+  // Data may have moved since the backup: the nodes report again what they have.
+  for (const node of workers)
+    if (node.description?.volumeReport !== undefined)
+      next.put(
+        'node',
+        stamp({ ...node, description: { ...node.description, volumeReport: undefined } }),
+      );
+  const search = { startedAtMs: nowMs, formerManagers: hostnames(removed) };
+  for (const volume of backup.list('volume'))
+    if (!volume.isRemoving && !isMountedAnywhere(volume))
+      next.put('volume', stamp({ ...volume, move: undefined, failedMoves: [], search }));
   const workerIds = new Set(workers.map(({ id }) => id));
   const holders = holdersOf(backup);
   let holderCount = 0;

@@ -119,7 +119,8 @@ export class SchedulingState {
     const before = volumes.get(name);
     this.setVolume(object);
     const now = volumes.get(name);
-    if (before === undefined || before.nodeId === now?.nodeId) return;
+    if (before === undefined) return;
+    if (before.nodeId === now?.nodeId && before.isFallback === now.isFallback) return;
     if (now === undefined) this.queue.wakeAll();
     else if (now.nodeId !== '') this.wake('volume-moved', now.nodeId);
   }

@@ -65,8 +65,20 @@ export function nodeWakes(old: Node, node: Node): readonly WakeEvent[] {
   const events: WakeEvent[] = [];
   if (isOpen(node) && !isOpen(old)) events.push('node-available');
   if (!isSame(taintsOf(old), taintsOf(node))) events.push('node-taints');
-  const { resources: had, volumes: kept, pressures: _had, ...before } = old.description ?? {};
-  const { resources: has, volumes, pressures: _has, ...after } = node.description ?? {};
+  const {
+    resources: had,
+    volumes: kept,
+    pressures: _had,
+    volumeReport: _held,
+    ...before
+  } = old.description ?? {};
+  const {
+    resources: has,
+    volumes,
+    pressures: _has,
+    volumeReport: _holds,
+    ...after
+  } = node.description ?? {};
   if (!isSame(had, has)) events.push('node-resources');
   if (!isSame(kept, volumes)) events.push('node-volumes');
   if (

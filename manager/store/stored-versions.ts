@@ -76,6 +76,9 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'Service.skippedVersion': 3,
   'StackRevision.baseline': 3,
   'StackRevision.undone': 3,
+  'Volume.isFresh': 3,
+  'Volume.search': 3,
+  'Volume.sinceEpoch': 3,
 };
 
 /** Written at any version: if older managers lose them, agents report them again, or it does no harm. */
@@ -91,8 +94,13 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'NodeDescription.problems',
   'NodeDescription.storeVersion',
   'NodeDescription.upgradeMethod',
+  'NodeDescription.volumeReport',
   'StackDeployment.removesFailed',
   'StackRevision.keepsLeft',
+  'TaskVolume.sinceEpoch',
+  'Volume.failedMoves',
+  'VolumeCopy.expiresAtMs',
+  'VolumeMove.failingSinceMs',
   'TaskStatus.localRestarts',
   'TaskStatus.imageVolumes',
   'StackServiceState.revision',

@@ -6,6 +6,7 @@ import type { Task } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { WriteTransaction } from '../store/types.ts';
 import { isLeaving, isMountedAnywhere } from './location.ts';
+import { startEmpty } from './volume-changes.ts';
 
 const none: readonly TaskVolume[] = [];
 
@@ -24,25 +25,26 @@ export function assignVolumes(
   const found = names.map((name) => tx.byName('volume', name));
   const isElsewhere = (volume: Volume | undefined): boolean =>
     volume !== undefined &&
-    (isLeaving(volume) || (volume.nodeId !== '' && volume.nodeId !== nodeId));
+    (isLeaving(volume) ||
+      volume.search !== undefined ||
+      (volume.nodeId !== '' && volume.nodeId !== nodeId));
   if (found.some(isElsewhere)) return undefined;
   return names.map((name, index) => {
     const present = found[index];
     const volume = present ?? newVolume(name, task, random);
     const next =
-      volume.nodeId !== '' || isMountedAnywhere(volume)
-        ? volume
-        : {
-            ...volume,
-            nodeId,
-            epoch: volume.epoch + 1,
-            oldCopies: volume.oldCopies.filter((copy) => copy.nodeId !== nodeId),
-          };
+      volume.nodeId !== '' || isMountedAnywhere(volume) ? volume : startEmpty(volume, nodeId);
     if (present === undefined) tx.create('volume', next);
     else if (next !== present) tx.update('volume', next);
-    const { id: volumeId, epoch, spec } = next;
-    const isNew = next.nodeId !== volume.nodeId;
-    return TaskVolume.create({ name, volumeId, epoch, isNew, options: spec?.options ?? {} });
+    const { id: volumeId, epoch, sinceEpoch, isFresh: isNew, spec } = next;
+    return TaskVolume.create({
+      name,
+      volumeId,
+      epoch,
+      sinceEpoch,
+      isNew,
+      options: spec?.options ?? {},
+    });
   });
 }
 

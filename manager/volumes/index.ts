@@ -10,6 +10,8 @@
  * | `node-data.ts` | tells what the cluster loses with a node |
  * | `location.ts` | tells the scheduler where the tasks of a volume can run |
  * | `plan-volume.ts` | decides the next step of a move, loss or removal |
+ * | `find-data.ts` | finds the newest copy after a cluster restore, or on a host that has joined again |
+ * | `volume-changes.ts` | how a volume's record changes when its data moves or is replaced |
  * | `volume-mover.ts` | runs these steps |
  * | `volume-backups.ts` | archives volumes on their schedule |
  * | `object-store.ts` | finds S3-compatible stores and their credentials |
@@ -17,10 +19,16 @@
  * | `task-verdict.ts` | tells the orchestrator when tasks must stop because of a move |
  */
 export { archiveKey, backupKey, objectStoreOf } from './object-store.ts';
-export { isLost, isMountedAnywhere } from './location.ts';
+export { endangersKept, heldCopy, isLost, isMissing, isMountedAnywhere } from './location.ts';
 export { relayAddress } from './relay-address.ts';
-export { restoredVolume } from './plan-volume.ts';
+export {
+  adoptCopy,
+  cancelMove,
+  isComplete,
+  isRestoredInPlace,
+  restoredVolume,
+} from './volume-changes.ts';
 export { NodeTransfers } from './transfers.ts';
 export { VolumeBackups } from './volume-backups.ts';
 export { VolumeMover } from './volume-mover.ts';
-export { usersOf, waitingFor } from './volume-users.ts';
+export { companions, isUnprepared, usersOf, waitingFor } from './volume-users.ts';

@@ -1,6 +1,6 @@
 /** Where tasks that mount a volume may run, as the scheduler sees it. */
-import { NodeState, VolumeMovePhase } from '#proto';
-import type { Node, Volume } from '#proto';
+import { CopyPhase, NodeState, VolumeMovePhase } from '#proto';
+import type { HeldCopy, Node, Volume } from '#proto';
 import type { VolumeLocation } from '#scheduler';
 
 /** Whether each node mounts the storage itself, so that there is nothing to move. */
@@ -25,11 +25,40 @@ export function isLost({ nodeId }: Volume, nodeOf: NodeOf): boolean {
   return node === undefined || node.status?.state === NodeState.DOWN;
 }
 
+/** What the node has in the volume's `_data`, according to its report. */
+export function heldCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
+  return node?.description?.volumeReport?.copies.find(
+    ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.SET_ASIDE,
+  );
+}
+
+/** Whether the volume's node reports that it has the data. */
+export function isPresent(volume: Volume, node: Node | undefined): boolean {
+  const epoch = heldCopy(volume, node)?.epoch;
+  return epoch !== undefined && (epoch === 0 || epoch >= volume.sinceEpoch);
+}
+
+/** Whether the volume's node is ready and reports that it lacks the data. The report may be a moment old. */
+export function isMissing(volume: Volume, node: Node | undefined): boolean {
+  if (volume.isFresh || node?.status?.state !== NodeState.READY) return false;
+  return node.description?.volumeReport !== undefined && !isPresent(volume, node);
+}
+
+/** Whether a copy to the node, or a removal there, could destroy kept data: older agents do not set it aside. */
+export function endangersKept({ oldCopies }: Volume, node: Node | undefined): boolean {
+  const isOld = (node?.description?.storeVersion ?? 0) < 3;
+  return isOld && oldCopies.some(({ nodeId, isKept }) => isKept && nodeId === node?.id);
+}
+
 /** Undefined if any node will do. */
 export function volumeLocation(volume: Volume, nodeOf: NodeOf): VolumeLocation | undefined {
   const { nodeId, move } = volume;
-  if (nodeId === '' || volume.isRemoving) return undefined;
-  if (!isLeaving(volume)) return { nodeId, state: `is on ${nameOf(nodeOf, nodeId)}` };
+  if (volume.isRemoving) return undefined;
+  if (volume.search !== undefined)
+    return { nodeId: '', state: 'has not been located since the cluster was restored' };
+  if (nodeId === '') return undefined;
+  const isFallback = volume.failedMoves.length > 0;
+  if (!isLeaving(volume)) return { nodeId, state: `is on ${nameOf(nodeOf, nodeId)}`, isFallback };
   const target = move?.nodeId ?? '';
   const state =
     target === ''

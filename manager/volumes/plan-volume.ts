@@ -4,30 +4,57 @@
  *
  *   AHEAD   the data is copied to the target node while tasks run
  *   FINAL   its tasks are stopped; once none runs, its node refuses new ones, and what has changed is copied
- *   done    the target node has the volume, with the next epoch; the earlier copy is deleted
- *
- * A copy that is to be deleted is recorded with its epoch. Any later copy on the same node has a higher epoch, so a late
- * or repeated deletion does no harm.
+ *   done    the target node has the volume, with the next epoch; the earlier copy is deleted later
+ *   failed  the source has the volume, with the next epoch, and its tasks run there again
  */
 import type { Ms } from '#lib';
-import { Availability, NodeState, VolumeMove, VolumeMovePhase } from '#proto';
-import type { Node, Volume, VolumeCopy } from '#proto';
-import { isLeaving, isMountedAnywhere } from './location.ts';
+import { Availability, NodeState, PressureKind, VolumeMove, VolumeMovePhase } from '#proto';
+import type { FailedMove, Node, Volume, VolumeCopy } from '#proto';
+import { findSuccessor, searchData } from './find-data.ts';
+import { endangersKept, isLeaving, isMissing, isMountedAnywhere, isPresent } from './location.ts';
+import {
+  abandonMove,
+  adoptCopy,
+  failMove,
+  giveUpData,
+  releaseData,
+  startEmpty,
+  withoutCopy,
+} from './volume-changes.ts';
 
 /** A lost volume is replaced by an empty one, if its service allows that, after its node has been down for this long. */
 export const lossDelayMs: Ms = 60_000;
+/** The same after a cluster restore, when nodes need time to find the new manager or to join again. */
+const searchDelayMs: Ms = 300_000;
+/** A move is given up when its attempts have failed for this long: soon if the tasks are stopped. */
+const failingMaxMs = { [VolumeMovePhase.AHEAD]: 120_000, [VolumeMovePhase.FINAL]: 20_000 } as const;
+/** After a failed move the tasks get this long to start again, so that the next one copies while they run. */
+const restartMs: Ms = 15_000;
+/** Pause before the same target is tried again. */
+const targetPauseMs: Ms = 60_000;
+/** Running tasks are stopped in vain at most this often for one target. */
+export const stopsMax = 3;
+/** How long a failure is shown once the volume can stay. */
+const failureShownMs: Ms = 600_000;
 
 export interface VolumeFacts {
   readonly nowMs: Ms;
   node(id: string): Node | undefined;
+  nodes(): readonly Node[];
   /** Tasks on its node that use the volume and have not stopped. */
   readonly userCount: number;
   /** Some tasks are waiting for the volume and cannot run on its node. */
   readonly isNeededElsewhere: boolean;
-  /** A waiting task accepts an empty volume if the data is lost. */
-  readonly isEmptyAccepted: boolean;
-  /** The best node for its tasks, apart from the current one; undefined = none. */
-  target(): string | undefined;
+  /** Since when a task has waited that accepts an empty volume if the data is lost; Infinity = none does. */
+  readonly emptyAcceptedAtMs: Ms;
+  /** Its own failed moves, and those of the other volumes of its tasks, which move together. */
+  readonly failedMoves: readonly FailedMove[];
+  /** The node of those other volumes, if it has to follow them. */
+  readonly meetingNodeId: string | undefined;
+  /** Whether a task shows that the volume exists on its node. */
+  wasOpened(): boolean;
+  /** The nodes for its tasks, apart from the current one, best first. */
+  targets(): readonly string[];
 }
 
 export type VolumeStep =
@@ -39,132 +66,173 @@ export type VolumeStep =
 
 const none: VolumeStep = { kind: 'none' };
 
+const write = (volume: Volume): VolumeStep => ({ kind: 'write', volume });
+
 const isReady = (node: Node | undefined): boolean => node?.status?.state === NodeState.READY;
 
-const isOpen = (node: Node | undefined): boolean =>
-  isReady(node) && node?.spec?.availability === Availability.ACTIVE;
-
-const copyOf = (nodeId: string, epoch: number, isKept = false): VolumeCopy => ({
-  nodeId,
-  epoch,
-  isKept,
-});
-
-/** Old copies, plus `added` (e.g. an abandoned move's target), without any on `except`, which gets the data again. */
-function copiesWith(
-  { oldCopies }: Volume,
-  added: readonly VolumeCopy[],
-  except = '',
-): readonly VolumeCopy[] {
-  const nodes = new Set([...added.map(({ nodeId }) => nodeId), except, '']);
-  const kept = oldCopies.filter(({ nodeId }) => !nodes.has(nodeId));
-  return [...kept, ...added.filter(({ nodeId }) => nodeId !== '' && nodeId !== except)];
-}
+const isGone = (node: Node | undefined): boolean =>
+  node === undefined || node.status?.state === NodeState.DOWN;
 
 export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
   if (volume.isRemoving) return planRemoval(volume, facts);
-  const gone = volume.oldCopies.filter(({ nodeId }) => facts.node(nodeId) === undefined);
-  if (gone.length > 0)
-    return write(volume, { oldCopies: volume.oldCopies.filter((copy) => !gone.includes(copy)) });
-  const moving = isMountedAnywhere(volume) || volume.nodeId === '' ? none : planMove(volume, facts);
-  if (moving.kind !== 'none') return moving;
-  const unused = volume.oldCopies.find(
-    ({ nodeId, isKept }) => !isKept && isReady(facts.node(nodeId)),
-  );
-  return unused === undefined ? none : { kind: 'remove', copy: unused };
+  if (volume.search !== undefined) return planSearch(volume, volume.search.startedAtMs, facts);
+  const gone = volume.oldCopies.find(({ nodeId }) => facts.node(nodeId) === undefined);
+  if (gone !== undefined) return write(withoutCopy(volume, gone));
+  if (isMountedAnywhere(volume) || volume.nodeId === '') return none;
+  const source = facts.node(volume.nodeId);
+  if (source === undefined || isGone(source)) return planLost(volume, source, facts);
+  if (!isReady(source)) return none;
+  if (volume.isFresh && (isPresent(volume, source) || facts.wasOpened()))
+    return write({ ...volume, isFresh: false });
+  // No other copy is deleted either: it may be the last one.
+  if (isMissing(volume, source) && volume.move === undefined)
+    return planMissing(volume, source, facts);
+  const moving = planMove(volume, source, facts);
+  if (moving.kind !== 'none' || isMissing(volume, source)) return moving;
+  const unused = volume.oldCopies.find((copy) => isDue(copy, facts));
+  return unused === undefined ? none : removeLeftover(volume, unused, facts);
 }
 
-function write(volume: Volume, changes: Partial<Volume>): VolumeStep {
-  return { kind: 'write', volume: { ...volume, ...changes } };
+function isDue({ nodeId, isKept, expiresAtMs }: VolumeCopy, facts: VolumeFacts): boolean {
+  const node = facts.node(nodeId);
+  const isShort = node?.description?.pressures.some(({ kind }) => kind === PressureKind.DISK);
+  return !isKept && isReady(node) && (facts.nowMs >= expiresAtMs || isShort === true);
+}
+
+function removeLeftover(volume: Volume, copy: VolumeCopy, facts: VolumeFacts): VolumeStep {
+  const mustStay = endangersKept(volume, facts.node(copy.nodeId));
+  return mustStay ? write(withoutCopy(volume, copy)) : { kind: 'remove', copy };
 }
 
 function planRemoval(volume: Volume, facts: VolumeFacts): VolumeStep {
-  const { nodeId, epoch, move, oldCopies } = volume;
-  if (nodeId !== '' || move !== undefined) {
-    const added = [copyOf(nodeId, epoch), copyOf(move?.nodeId ?? '', epoch + 1)];
-    return write(volume, { nodeId: '', move: undefined, oldCopies: copiesWith(volume, added) });
-  }
+  const { nodeId, move, search, oldCopies } = volume;
+  if (nodeId !== '' || move !== undefined || search !== undefined)
+    return write(releaseData(volume, facts.nodes()));
   const left = oldCopies.filter((copy) => facts.node(copy.nodeId) !== undefined);
   if (left.length === 0) return { kind: 'delete' };
   const next = left.find((copy) => isReady(facts.node(copy.nodeId)));
   return next === undefined ? none : { kind: 'remove', copy: next };
 }
 
-function planMove(volume: Volume, facts: VolumeFacts): VolumeStep {
-  const { nodeId, epoch, move } = volume;
-  const source = facts.node(nodeId);
-  if (source === undefined || source.status?.state === NodeState.DOWN)
-    return planLost(volume, source, facts);
-  if (!isReady(source)) return none;
-  const isDrained = source.spec?.availability === Availability.DRAIN;
-  const mustLeave =
-    move?.isRequested === true || facts.isNeededElsewhere || (isDrained && facts.userCount > 0);
-  // A volume without tasks leaves a drained node too, as soon as another node can take it.
-  if (move === undefined)
-    return mustLeave || (isDrained && facts.target() !== undefined) ? begin(volume, facts) : none;
-  // Its tasks were stopped for the move, and no new one has been created yet.
-  if (!mustLeave && !(isDrained && isLeaving(volume))) {
-    const oldCopies = copiesWith(volume, [copyOf(move.nodeId, epoch + 1)]);
-    return write(volume, { move: undefined, epoch: epoch + 1, oldCopies });
-  }
-  if (!isOpen(facts.node(move.nodeId))) {
-    const target = facts.target() ?? '';
-    if (target === '' || target === move.nodeId) return none;
-    const oldCopies = copiesWith(volume, [copyOf(move.nodeId, epoch + 1)], target);
-    const next = { ...move, nodeId: target, error: '' };
-    return write(volume, { move: next, epoch: epoch + 1, oldCopies });
-  }
-  if (isLeaving(volume) && facts.userCount > 0) return none;
-  return { kind: 'copy', phase: move.phase };
-}
-
-function begin(volume: Volume, facts: VolumeFacts): VolumeStep {
-  const nodeId = facts.target() ?? '';
-  // Without a target there is nothing to copy ahead: the tasks of a drained node stop and wait.
-  const isAhead = nodeId !== '' && facts.userCount > 0;
-  const move = VolumeMove.create({
-    nodeId,
-    phase: isAhead ? VolumeMovePhase.AHEAD : VolumeMovePhase.FINAL,
-    startedAtMs: facts.nowMs,
-  });
-  return write(volume, { move, oldCopies: copiesWith(volume, [], nodeId) });
+/** After a cluster restore. A service that accepts an empty volume does not wait for ever. */
+function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): VolumeStep {
+  const nodes = facts.nodes();
+  const { newest, isCertain } = searchData(volume, nodes);
+  const isOver = facts.emptyAcceptedAtMs < Infinity && facts.nowMs >= startedAtMs + searchDelayMs;
+  if (newest !== undefined)
+    return isCertain || isOver ? write(adoptCopy(volume, newest.node.id, nodes)) : none;
+  const wasUnused = volume.nodeId === '' || volume.isFresh;
+  return (isCertain && wasUnused) || isOver ? write(giveUpData(volume, nodes)) : none;
 }
 
 /** The volume waits for its node, unless a service prefers to start empty. */
 function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts): VolumeStep {
-  const { nodeId, epoch, move } = volume;
+  const nodes = facts.nodes();
+  const successor = findSuccessor(volume, source, nodes);
+  if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes));
   const emptyAtMs = source === undefined ? 0 : (source.status?.changedAtMs ?? 0) + lossDelayMs;
-  if (!facts.isEmptyAccepted || facts.nowMs < emptyAtMs) return none;
-  const added = [copyOf(nodeId, epoch, true), copyOf(move?.nodeId ?? '', epoch + 1)];
-  const oldCopies = copiesWith(volume, added);
-  return write(volume, { nodeId: '', epoch: epoch + 1, move: undefined, oldCopies });
+  if (facts.emptyAcceptedAtMs === Infinity || facts.nowMs < emptyAtMs) return none;
+  return write(giveUpData(volume, nodes));
 }
 
-/** The volume after its data was copied; undefined if the move has changed in the meantime. */
-export function afterCopy(volume: Volume, copied: VolumeMove, bytes: number): Volume | undefined {
-  const { move, nodeId, epoch } = volume;
-  const isSame =
-    move !== undefined &&
-    move.nodeId === copied.nodeId &&
-    move.phase === copied.phase &&
-    move.startedAtMs === copied.startedAtMs;
-  if (!isSame || volume.isRemoving) return undefined;
-  const copiedBytes = move.copiedBytes + bytes;
-  if (move.phase === VolumeMovePhase.AHEAD)
-    return { ...volume, move: { ...move, phase: VolumeMovePhase.FINAL, error: '', copiedBytes } };
-  return {
-    ...volume,
-    nodeId: move.nodeId,
-    epoch: epoch + 1,
-    move: undefined,
-    oldCopies: copiesWith(volume, [copyOf(nodeId, epoch)], move.nodeId),
-  };
+/** The node lacks the data. Its report may lag behind a change of the volume, and a disk may be mounted late. */
+function planMissing(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {
+  const changedAtMs = Math.max(volume.meta?.updatedAtMs ?? 0, source.status?.changedAtMs ?? 0);
+  const emptyAtMs = Math.max(facts.emptyAcceptedAtMs, changedAtMs) + lossDelayMs;
+  return facts.nowMs < emptyAtMs ? none : write(giveUpData(volume, facts.nodes()));
 }
 
-/** The volume after its data was replaced on this node. Its epoch is higher than that of any existing copy. */
-export function restoredVolume(volume: Volume, toNodeId: string): Volume {
-  const { nodeId, epoch, move } = volume;
-  const added = [copyOf(nodeId, epoch, true), copyOf(move?.nodeId ?? '', epoch + 1)];
-  const oldCopies = copiesWith(volume, added, toNodeId);
-  return { ...volume, nodeId: toNodeId, epoch: epoch + 2, move: undefined, oldCopies };
+function planMove(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {
+  const { move, failedMoves } = volume;
+  const isDrained = source.spec?.availability === Availability.DRAIN;
+  const mustLeave = move?.isRequested === true || facts.isNeededElsewhere || isDrained;
+  if (!mustLeave) {
+    if (move !== undefined) return write(abandonMove(volume));
+    const shown = failedMoves.filter(
+      ({ nodeId, atMs }) => nodeId !== '' && facts.nowMs < atMs + failureShownMs,
+    );
+    return shown.length === failedMoves.length ? none : write({ ...volume, failedMoves: shown });
+  }
+  // There is nothing to copy. An older agent reports nothing, and sends an empty folder.
+  if (volume.isFresh && source.description?.volumeReport !== undefined)
+    return facts.userCount > 0 ? none : write(startEmpty(volume, move?.nodeId ?? ''));
+  if (move === undefined) return begin(volume, facts);
+  if (move.nodeId === '') {
+    const nodeId = chooseTarget(volume, facts);
+    return nodeId === undefined ? none : write({ ...volume, move: { ...move, nodeId } });
+  }
+  const obstacle = obstacleOf(move, facts);
+  if (obstacle !== undefined) return write(failMove(volume, obstacle, facts.nowMs, false));
+  if (!isReady(facts.node(move.nodeId))) return none;
+  // Otherwise the node would set it aside, and keep it.
+  const leftover = volume.oldCopies.find(({ nodeId, isKept }) => nodeId === move.nodeId && !isKept);
+  if (leftover !== undefined) return removeLeftover(volume, leftover, facts);
+  if (isLeaving(volume) && facts.userCount > 0) return none;
+  return { kind: 'copy', phase: move.phase };
+}
+
+/** A drained node takes a volume only back to the others of its tasks, which could not leave. */
+function isTaking(node: Node, { meetingNodeId, failedMoves }: VolumeFacts): boolean {
+  const isReturn = node.id === meetingNodeId && failedMoves.length > 0;
+  return node.spec?.availability === Availability.ACTIVE || isReturn;
+}
+
+/** Why the move cannot go on. */
+function obstacleOf(move: VolumeMove, facts: VolumeFacts): string | undefined {
+  const target = facts.node(move.nodeId);
+  if (target === undefined || isGone(target)) return 'the node is down or was removed';
+  if (!isTaking(target, facts)) return 'the node is drained or paused';
+  const other = facts.failedMoves.find(
+    ({ nodeId, atMs }) => nodeId === move.nodeId && atMs > move.startedAtMs,
+  );
+  return other && `another volume of its tasks could not be moved: ${other.error}`;
+}
+
+function chooseTarget(volume: Volume, facts: VolumeFacts): string | undefined {
+  const { nowMs, failedMoves, userCount } = facts;
+  const isPaused = (id: string): boolean =>
+    failedMoves.some(({ nodeId, atMs, stopCount }) => {
+      if (nodeId !== id) return false;
+      if (userCount === 0) return nowMs < atMs + targetPauseMs;
+      return stopCount >= stopsMax || nowMs < atMs + targetPauseMs * (1 + stopCount ** 2);
+    });
+  return facts.targets().find((id) => {
+    const node = facts.node(id);
+    if (node === undefined || !isReady(node) || !isTaking(node, facts)) return false;
+    return !isPaused(id) && !endangersKept(volume, node);
+  });
+}
+
+function begin(volume: Volume, facts: VolumeFacts): VolumeStep {
+  const { nowMs, failedMoves, userCount } = facts;
+  if (volume.failedMoves.some(({ nodeId }) => nodeId === '')) return none;
+  const isReturn = (facts.meetingNodeId ?? volume.nodeId) !== volume.nodeId;
+  const isHeld = ({ nodeId, atMs }: FailedMove): boolean =>
+    nodeId === '' || nowMs < atMs + restartMs;
+  if (!isReturn && failedMoves.some(isHeld)) return none;
+  const nodeId = chooseTarget(volume, facts) ?? '';
+  // Without a target the tasks of a drained node stop and wait, unless they were sent back to it.
+  const hasTasks = userCount > 0 || facts.isNeededElsewhere;
+  if (nodeId === '' && (!hasTasks || failedMoves.length > 0)) return none;
+  const phase = nodeId !== '' && userCount > 0 ? VolumeMovePhase.AHEAD : VolumeMovePhase.FINAL;
+  const move = VolumeMove.create({ nodeId, phase, startedAtMs: nowMs });
+  return write({ ...volume, move, isFresh: false });
+}
+
+export interface FailedAttempt {
+  readonly error: string;
+  /** Another attempt would fail too, e.g. on a full disk. */
+  readonly isLasting: boolean;
+  readonly nowMs: Ms;
+  readonly userCount: number;
+}
+
+/** The volume after an attempt of its move has failed: it is tried again, or the move is given up. */
+export function afterFailure(volume: Volume, move: VolumeMove, attempt: FailedAttempt): Volume {
+  const { error, isLasting, nowMs, userCount } = attempt;
+  const failingSinceMs = Math.min(move.failingSinceMs || nowMs, nowMs);
+  if (isLasting || nowMs >= failingSinceMs + failingMaxMs[move.phase])
+    return failMove(volume, error, nowMs, userCount === 0);
+  if (error === move.error && failingSinceMs === move.failingSinceMs) return volume;
+  return { ...volume, move: { ...move, error, failingSinceMs } };
 }

@@ -4,19 +4,20 @@ import { isLeaving, isMountedAnywhere } from './location.ts';
 
 /**
  * How a task's volumes affect its placement. `leave`: one is moving to another node, and the task must stop first.
- * `hold`: it has data here, which is copied before the task leaves a drained node. `gone`: one was replaced while
- * the task's node was lost, so that the task has an outdated copy.
+ * `hold`: it has data here, which is copied before the task leaves a drained node. `gone`: the volume has other
+ * data now, or is on another node.
  */
 export type VolumeVerdict = 'leave' | 'hold' | 'gone' | undefined;
 
 export function volumeVerdict(tx: ReadTransaction, { nodeId, volumes }: Task): VolumeVerdict {
   let verdict: VolumeVerdict;
-  for (const { volumeId } of volumes) {
+  for (const { volumeId, epoch, sinceEpoch } of volumes) {
     const volume = tx.get('volume', volumeId);
     if (volume === undefined || isMountedAnywhere(volume)) continue;
-    if (volume.nodeId !== nodeId) return 'gone';
+    const isOlderAdopted = volume.sinceEpoch > 0 && volume.sinceEpoch < sinceEpoch;
+    if (volume.nodeId !== nodeId || epoch < volume.sinceEpoch || isOlderAdopted) return 'gone';
     if (isLeaving(volume)) return 'leave';
-    verdict = 'hold';
+    if (!volume.isFresh) verdict = 'hold';
   }
   return verdict;
 }

@@ -6,12 +6,11 @@ import {
   WorkDown,
   WorkPullImage,
   WorkReceiveVolume,
-  WorkRemoveVolume,
   WorkSendVolume,
   WorkStoreBackup,
   WorkUploadVolume,
 } from '#proto';
-import type { ObjectStore, RegistryAuth, Volume, VolumeCopy } from '#proto';
+import type { ObjectStore, RegistryAuth, Volume, WorkRemoveVolume } from '#proto';
 import type { AgentAnswer, AgentExchange, AgentRequestRouter } from '../agent-requests/index.ts';
 import { connectNodes } from '../streams/open-stream.ts';
 import type { BackupTransfers } from './volume-backups.ts';
@@ -29,7 +28,7 @@ export interface VolumeTransfer {
 export interface VolumeTransfers {
   /** The number of bytes, once they are durable. */
   copy(transfer: VolumeTransfer, signal: AbortSignal): Promise<number>;
-  remove(volumeId: string, copy: VolumeCopy, signal: AbortSignal): Promise<void>;
+  remove(nodeId: string, request: WorkRemoveVolume, signal: AbortSignal): Promise<void>;
   /** Resolves when the node has the image. */
   pull(nodeId: string, image: ImageToPull, signal: AbortSignal): Promise<void>;
 }
@@ -143,12 +142,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     }
   }
 
-  async remove(
-    volumeId: string,
-    { nodeId, epoch }: VolumeCopy,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const removeVolume = WorkRemoveVolume.create({ volumeId, epoch });
+  async remove(nodeId: string, removeVolume: WorkRemoveVolume, signal: AbortSignal): Promise<void> {
     const exchange = this.#request(nodeId, { kind: 'removeVolume', removeVolume }, signal);
     const done = exchange.answers[Symbol.asyncIterator]().next();
     await withDeadline(this.#clock, removeDeadlineMs, 'removing the volume', done).finally(() =>

@@ -28,9 +28,11 @@ export interface BackupTransfers {
 }
 
 /** When the next backup is due; Infinity = never. */
-export function backupDueMs({ spec, nodeId, isRemoving, lastBackup }: Volume): Ms {
+export function backupDueMs({ spec, nodeId, isRemoving, isFresh, lastBackup, search }: Volume): Ms {
   const policy = spec?.backup;
-  if (policy === undefined || nodeId === '' || isRemoving) return Infinity;
+  if (policy === undefined || nodeId === '' || isFresh || isRemoving) return Infinity;
+  // Its node may have an outdated copy, whose backups would displace better ones.
+  if (search !== undefined) return Infinity;
   if (lastBackup === undefined) return 0;
   const { atMs, triedAtMs, error } = lastBackup;
   return error === '' ? atMs + policy.periodMs : triedAtMs + Math.min(retryMs, policy.periodMs);

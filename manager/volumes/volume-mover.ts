@@ -6,14 +6,14 @@ import { Pacer, hasCode, messageOf, sleep, withDeadline } from '#lib';
 import type { Counter, Ms } from '#lib';
 import {
   Availability,
-  TaskState,
   VolumeMovePhase,
   VolumeSendMode,
+  WorkRemoveVolume,
   clusterMountsOf,
   clusterVolumesOf,
   needsAnotherPass,
 } from '#proto';
-import type { Task, Volume, VolumeCopy } from '#proto';
+import type { Node, Task, Volume, VolumeCopy } from '#proto';
 import { rank } from '#scheduler';
 import { ClusterSnapshot } from '../insight/explain/index.ts';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
@@ -21,11 +21,22 @@ import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import { isRelevantNodeChange } from '../orchestrator/node-table.ts';
 import type { Commit, ReadTransaction, StoreEvent, Subscription } from '../store/types.ts';
 import { acceptsEmptyVolume } from '../tasks/service-config.ts';
+import { changedAtMs, stateOf } from '../tasks/task-state.ts';
 import { nextUserOf } from './claims.ts';
-import { afterCopy, planVolume } from './plan-volume.ts';
+import { afterFailure, lossDelayMs, planVolume } from './plan-volume.ts';
 import type { VolumeStep } from './plan-volume.ts';
 import type { VolumeTransfers } from './transfers.ts';
-import { imagesOf, isWaiting, meetingNode, needsOtherNode, usersOf } from './volume-users.ts';
+import { afterCopy, expireCopies, isSameStep, withoutCopy } from './volume-changes.ts';
+import {
+  companions,
+  imagesOf,
+  isUnprepared,
+  isWaiting,
+  meetingNode,
+  needsOtherNode,
+  usersOf,
+  wasOpened,
+} from './volume-users.ts';
 
 /** Maximum volumes copied or deleted concurrently. */
 const jobsMax = 8;
@@ -40,6 +51,13 @@ export interface VolumeMoverOptions extends LoopDependencies {
   readonly transfers: VolumeTransfers;
 }
 
+interface VolumeTasks {
+  /** They wait for a node. */
+  readonly waiting: readonly Task[];
+  /** They are on the volume's node, and have not stopped. */
+  readonly users: readonly Task[];
+}
+
 type Job = Extract<VolumeStep, { readonly kind: 'copy' | 'remove' }>;
 
 export class VolumeMover implements LeaderLoop {
@@ -52,6 +70,7 @@ export class VolumeMover implements LeaderLoop {
   readonly #waiting = new Map<string, Task>();
   readonly #moved: Counter;
   readonly #copied: Counter;
+  readonly #failed: Counter;
   #watch: Subscription | undefined;
 
   constructor(options: VolumeMoverOptions) {
@@ -63,6 +82,10 @@ export class VolumeMover implements LeaderLoop {
     this.#copied = options.metrics.counter(
       'tessera_volume_copied_bytes_total',
       'Bytes copied to move volumes.',
+    );
+    this.#failed = options.metrics.counter(
+      'tessera_volume_failed_moves_total',
+      'Moves of volumes that were given up.',
     );
     this.#loop = new ReconcileLoop({
       ...options,
@@ -110,8 +133,8 @@ export class VolumeMover implements LeaderLoop {
     const wasWaiting = this.#waiting.has(event.object.id);
     if (event.kind === 'remove') this.#waiting.delete(event.object.id);
     else this.#note(event.object);
-    const isEnded = (event.object.status?.state ?? 0) >= TaskState.COMPLETE;
-    const isUser = event.object.volumes.length > 0 && (isEnded || event.kind === 'remove');
+    const isChanged = event.kind !== 'update' || stateOf(event.old) !== stateOf(event.object);
+    const isUser = event.object.volumes.length > 0 && isChanged;
     return isUser || wasWaiting !== this.#waiting.has(event.object.id);
   }
 
@@ -120,19 +143,15 @@ export class VolumeMover implements LeaderLoop {
     const startedAt = clock.monotonic();
     const image = store.readSnapshot();
     const byName = this.#waitingByVolume(image);
-    let isUnfinished = false;
+    let nodes: readonly Node[] | undefined;
+    const allNodes = (): readonly Node[] => (nodes ??= [...image.list('node')]);
     for (const volume of image.list('volume')) {
       const waiting = byName.get((volume.spec?.name ?? '').toLowerCase()) ?? [];
-      const isActive =
-        volume.isRemoving ||
-        volume.move !== undefined ||
-        volume.oldCopies.some(({ isKept }) => !isKept);
-      const isDrained = image.get('node', volume.nodeId)?.spec?.availability === Availability.DRAIN;
-      isUnfinished ||= isActive || isDrained || waiting.length > 0;
-      const step = await this.#plan(image, volume, waiting, signal);
+      const tasks = { waiting, users: usersOf(image, volume) };
+      this.#loop.triggerAt(recheckAtMs(image, volume, tasks, clock.now()));
+      const step = await this.#plan(image, volume, tasks, allNodes, signal);
       await this.#take(volume, step);
     }
-    if (isUnfinished) this.#loop.triggerAt(clock.now() + recheckMs);
     return clock.monotonic() - startedAt;
   }
 
@@ -157,52 +176,58 @@ export class VolumeMover implements LeaderLoop {
   async #plan(
     image: ReadTransaction,
     volume: Volume,
-    waiting: readonly Task[],
+    { waiting, users }: VolumeTasks,
+    nodes: () => readonly Node[],
     signal: AbortSignal,
   ): Promise<VolumeStep> {
     const { clock } = this.#options;
     const node = image.get('node', volume.nodeId);
-    const users = usersOf(image, volume);
+    const [task] = [...waiting, ...users];
+    const others = task === undefined ? [] : companions(image, task, volume);
+    const accepting = [...waiting, ...(users.every(isUnprepared) ? users : [])].filter((one) =>
+      acceptsEmptyVolume(image.get('service', one.serviceId)),
+    );
     const facts = {
       nowMs: clock.now(),
       node: (id: string) => image.get('node', id),
+      nodes,
       userCount: users.length,
-      isNeededElsewhere: waiting.some((task) => needsOtherNode(image, task, volume, node)),
-      isEmptyAccepted: waiting.some((task) =>
-        acceptsEmptyVolume(image.get('service', task.serviceId)),
-      ),
+      isNeededElsewhere: waiting.some((one) => needsOtherNode(image, one, volume, node)),
+      emptyAcceptedAtMs: Math.min(...accepting.map(changedAtMs)),
+      failedMoves: [volume, ...others].flatMap(({ failedMoves }) => failedMoves),
+      meetingNodeId: task && meetingNode(image, task, volume),
+      wasOpened: () => wasOpened(image, volume),
     };
     // Searching for a target node reads the whole cluster: only when the plan asks for it.
     let isAsked = false;
     const first = planVolume(volume, {
       ...facts,
-      target: () => {
+      targets: () => {
         isAsked = true;
-        return undefined;
+        return [];
       },
     });
     if (!isAsked) return first;
-    const [task = nextUserOf(image, volume)] = [...waiting, ...users];
-    const nodeId = await this.#targetFor(image, volume, task, signal);
-    return planVolume(volume, { ...facts, target: () => nodeId });
+    const ids = await this.#targetsFor(image, volume, task ?? nextUserOf(image, volume), signal);
+    return planVolume(volume, { ...facts, targets: () => ids });
   }
 
-  async #targetFor(
+  async #targetsFor(
     image: ReadTransaction,
     volume: Volume,
     task: Task,
     signal: AbortSignal,
-  ): Promise<string | undefined> {
+  ): Promise<readonly string[]> {
     const { images, clock } = this.#options;
     const meeting = meetingNode(image, task, volume);
-    if (meeting !== undefined && meeting !== volume.nodeId) return meeting;
+    if (meeting !== undefined && meeting !== volume.nodeId) return [meeting];
     const snapshot = await ClusterSnapshot.of({ image, images }, clock, signal);
     // All of its volumes move to the same node.
     for (const name of clusterVolumesOf(task)) snapshot.view.volumes.set(name, undefined);
     snapshot.view.removeTask(task.id);
     const { nowMs, scoring } = snapshot;
     const nodes = rank(snapshot.view, { ...task, nodeId: '' }, { nowMs, scoring });
-    return nodes.find(({ nodeId }) => nodeId !== volume.nodeId)?.nodeId;
+    return nodes.map(({ nodeId }) => nodeId).filter((id) => id !== volume.nodeId);
   }
 
   async #take(volume: Volume, step: VolumeStep): Promise<void> {
@@ -211,9 +236,10 @@ export class VolumeMover implements LeaderLoop {
     const running = this.#jobs.get(volume.id);
     // The move was cancelled, or has another target.
     if (running !== undefined && running.key !== key) running.abort.abort();
-    if (step.kind === 'write')
+    if (step.kind === 'write') {
       await store.batch([step.volume], (tx, next) => tx.update('volume', next));
-    else if (step.kind === 'delete')
+      this.#noteGivenUp(volume, step.volume);
+    } else if (step.kind === 'delete')
       await store.batch([volume.id], (tx, id) => tx.remove('volume', id));
     else if (step.kind !== 'none' && running === undefined && this.#jobs.size < jobsMax)
       void this.#run(volume, step, key);
@@ -230,7 +256,8 @@ export class VolumeMover implements LeaderLoop {
     } catch (error) {
       if (!abort.signal.aborted) {
         log.warn(`volume: ${job.kind} failed, retrying`, { volume: name, err: messageOf(error) });
-        if (job.kind === 'copy') await this.#noteError(volume, messageOf(error));
+        if (job.kind === 'copy' || job.copy.nodeId === volume.move?.nodeId)
+          await this.#noteError(volume, error);
         await sleep(clock, retryMs, abort.signal).catch(() => undefined);
       }
     } finally {
@@ -260,7 +287,8 @@ export class VolumeMover implements LeaderLoop {
     this.#copied.inc({}, bytes);
     const { value: isMoved } = await store.update((tx) => {
       const present = tx.get('volume', volumeId);
-      const next = present?.epoch === epoch ? afterCopy(present, move, bytes) : undefined;
+      const next =
+        present?.epoch === epoch ? afterCopy(present, move, bytes, clock.now()) : undefined;
       if (next !== undefined) tx.update('volume', next);
       return next !== undefined && !isAhead;
     });
@@ -282,32 +310,70 @@ export class VolumeMover implements LeaderLoop {
 
   async #remove(volume: Volume, copy: VolumeCopy, signal: AbortSignal): Promise<void> {
     const { store, transfers } = this.#options;
-    await transfers.remove(volume.id, copy, signal);
-    await store.batch([copy], (tx, { nodeId, epoch }) => {
-      const present = tx.get('volume', volume.id);
-      if (present === undefined) return;
-      const isOther = (other: VolumeCopy): boolean =>
-        other.nodeId !== nodeId || other.epoch !== epoch;
-      tx.update('volume', { ...present, oldCopies: present.oldCopies.filter(isOther) });
+    const { id: volumeId, isRemoving } = volume;
+    const request = WorkRemoveVolume.create({
+      volumeId,
+      epoch: copy.epoch,
+      isLeftover: !isRemoving,
+    });
+    await transfers.remove(copy.nodeId, request, signal);
+    await store.batch([copy], (tx) => {
+      const present = tx.get('volume', volumeId);
+      // If the volume was removed in the meantime, the node may have more to delete.
+      if (present?.isRemoving === isRemoving) tx.update('volume', withoutCopy(present, copy));
     });
   }
 
-  /** Shown to users while the move is retried. */
-  async #noteError({ id, move }: Volume, error: string): Promise<void> {
-    const { store, log } = this.#options;
+  /** Shows the error to users while the move is retried, or gives the move up. */
+  async #noteError({ id, epoch, move }: Volume, failure: unknown): Promise<void> {
+    const { store, clock, log } = this.#options;
+    if (move === undefined) return;
+    const isFull = hasCode(failure, 'DISK_FULL');
+    const isLasting = isFull || hasCode(failure, 'DATA_LOSS');
     try {
-      await store.update((tx) => {
+      const { value: change } = await store.update((tx) => {
         const present = tx.get('volume', id);
-        if (present?.move === undefined || present.move.startedAtMs !== move?.startedAtMs) return;
-        if (present.move.error !== error)
-          tx.update('volume', { ...present, move: { ...present.move, error } });
+        if (present?.move === undefined || present.epoch !== epoch) return undefined;
+        if (!isSameStep(present.move, move)) return undefined;
+        const nowMs = clock.now();
+        const userCount = usersOf(tx, present).length;
+        const attempt = { error: messageOf(failure), isLasting, nowMs, userCount };
+        const next = afterFailure(present, present.move, attempt);
+        if (next !== present) tx.update('volume', next);
+        for (const other of isFull ? [...tx.list('volume')] : []) {
+          const expired = expireCopies(other, move.nodeId, nowMs);
+          if (expired !== other) tx.update('volume', expired);
+        }
+        return { present, next };
       });
-    } catch (failure) {
-      // Informational only: the copy is retried anyway.
-      if (!hasCode(failure, 'NOT_LEADER'))
-        log.warn('recording a volume error failed', { volumeId: id, err: failure });
+      if (change !== undefined) this.#noteGivenUp(change.present, change.next);
+    } catch (error) {
+      // The next attempt fails too, and is recorded.
+      if (!hasCode(error, 'NOT_LEADER'))
+        log.warn('recording a volume error failed', { volumeId: id, err: error });
     }
   }
+
+  #noteGivenUp(before: Volume, after: Volume): void {
+    const failed = after.failedMoves.at(-1);
+    if (failed === undefined || before.failedMoves.includes(failed)) return;
+    this.#failed.inc();
+    const fields = { volume: after.spec?.name, to: failed.nodeId, err: failed.error };
+    this.#options.log.warn('volume move given up', fields);
+  }
+}
+
+/** When the plan for the volume may change without an event. */
+function recheckAtMs(image: ReadTransaction, volume: Volume, tasks: VolumeTasks, nowMs: Ms): Ms {
+  const { isRemoving, move, failedMoves, oldCopies } = volume;
+  const node = image.get('node', volume.nodeId);
+  const lostAtMs = (node?.status?.changedAtMs ?? 0) + lossDelayMs;
+  if (tasks.waiting.length > 0 && lostAtMs > nowMs) return Math.min(lostAtMs, nowMs + recheckMs);
+  const isDrained = node?.spec?.availability === Availability.DRAIN;
+  const isActive = isRemoving || isDrained || move !== undefined || failedMoves.length > 0;
+  const isAwaited = tasks.waiting.length > 0 || tasks.users.some(isUnprepared);
+  const dueMs = oldCopies.map(({ isKept, expiresAtMs }) => (isKept ? Infinity : expiresAtMs));
+  return Math.max(nowMs + recheckMs, isActive || isAwaited ? 0 : Math.min(...dueMs));
 }
 
 /** Equal for two steps that do the same work. */

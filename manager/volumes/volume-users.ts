@@ -17,20 +17,40 @@ export function usersOf(tx: ReadTransaction, { id, nodeId }: Volume): readonly T
   );
 }
 
+/** Whether the task's node has not opened its volumes yet, as far as the managers know. */
+export const isUnprepared = (task: Task): boolean => stateOf(task) < TaskState.READY;
+
+/** Whether a task, running or not, shows that the volume exists on its node. */
+export function wasOpened(tx: ReadTransaction, { id, nodeId, sinceEpoch }: Volume): boolean {
+  const wasPrepared = (task: Task): boolean =>
+    (!isUnprepared(task) && stateOf(task) <= TaskState.COMPLETE) ||
+    (task.status?.runningAtMs ?? 0) > 0;
+  return [...tx.tasksOfNode(nodeId)].some(
+    (task) =>
+      wasPrepared(task) &&
+      task.volumes.some(({ volumeId, epoch }) => volumeId === id && epoch >= sinceEpoch),
+  );
+}
+
 /** The task's other volumes that are already on a node. */
-function companions(tx: ReadTransaction, task: Task, volume: Volume): readonly Volume[] {
+export function companions(tx: ReadTransaction, task: Task, volume: Volume): readonly Volume[] {
   return clusterVolumesOf(task)
     .map((name) => tx.byName('volume', name))
     .filter((other) => other !== undefined)
     .filter(({ id, nodeId }) => id !== volume.id && nodeId !== '');
 }
 
-/** The node that all volumes of the task must share: the node of the volume with the lowest id. */
+const failedAtMs = ({ failedMoves }: Volume): number => failedMoves.at(-1)?.atMs ?? 0;
+
+/**
+ * The node that all volumes of the task must share, unless that is up to `volume`: the node of the one that last could
+ * not be moved, or else of the one with the lowest id.
+ */
 export function meetingNode(tx: ReadTransaction, task: Task, volume: Volume): string | undefined {
-  const [first] = companions(tx, task, volume).toSorted((a, b) => (a.id < b.id ? -1 : 1));
-  return first === undefined || first.id > volume.id
-    ? undefined
-    : first.move?.nodeId || first.nodeId;
+  const [first = volume] = [volume, ...companions(tx, task, volume)].toSorted(
+    (a, b) => failedAtMs(b) - failedAtMs(a) || (a.id < b.id ? -1 : 1),
+  );
+  return first === volume ? undefined : first.move?.nodeId || first.nodeId;
 }
 
 /** Whether a waiting task cannot run where the volume is, whatever else happens there. */

@@ -169,6 +169,23 @@ export const PressureKindNames: Readonly<Record<number, string>> = {
 };
 
 
+export const CopyPhase = {
+  RECEIVING: 0,
+  RECEIVED: 1,
+  CLOSED: 2,
+  OPEN: 3,
+  SET_ASIDE: 4,
+} as const;
+export type CopyPhase = (typeof CopyPhase)[keyof typeof CopyPhase];
+export const CopyPhaseNames: Readonly<Record<number, string>> = {
+  0: 'RECEIVING',
+  1: 'RECEIVED',
+  2: 'CLOSED',
+  3: 'OPEN',
+  4: 'SET_ASIDE',
+};
+
+
 export const UpgradeMethod = {
   UNKNOWN: 0,
   PACKAGE: 1,
@@ -5266,6 +5283,172 @@ export const MoveVolumeResponse: MessageCodec<MoveVolumeResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return MoveVolumeResponse.read(r, r.len);
+  },
+};
+
+export interface CancelVolumeMoveRequest {
+  readonly ref: string;
+}
+export const CancelVolumeMoveRequest: MessageCodec<CancelVolumeMoveRequest> = {
+  typeName: 'tessera.v1.CancelVolumeMoveRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CancelVolumeMoveRequest.write, m);
+  },
+  read(r, end) {
+    const m = CancelVolumeMoveRequest.create() as Mutable<CancelVolumeMoveRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CancelVolumeMoveRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CancelVolumeMoveRequest.read(r, r.len);
+  },
+};
+
+export interface CancelVolumeMoveResponse {
+  readonly volume?: Volume | undefined;
+}
+export const CancelVolumeMoveResponse: MessageCodec<CancelVolumeMoveResponse> = {
+  typeName: 'tessera.v1.CancelVolumeMoveResponse',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CancelVolumeMoveResponse.write, m);
+  },
+  read(r, end) {
+    const m = CancelVolumeMoveResponse.create() as Mutable<CancelVolumeMoveResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = Volume.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CancelVolumeMoveResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CancelVolumeMoveResponse.read(r, r.len);
+  },
+};
+
+export interface AdoptVolumeRequest {
+  readonly ref: string;
+  readonly nodeRef: string;
+}
+export const AdoptVolumeRequest: MessageCodec<AdoptVolumeRequest> = {
+  typeName: 'tessera.v1.AdoptVolumeRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'nodeRef', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', nodeRef: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.nodeRef !== '') w.uint32(18).string(m.nodeRef);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AdoptVolumeRequest.write, m);
+  },
+  read(r, end) {
+    const m = AdoptVolumeRequest.create() as Mutable<AdoptVolumeRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.nodeRef = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AdoptVolumeRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AdoptVolumeRequest.read(r, r.len);
+  },
+};
+
+export interface AdoptVolumeResponse {
+  readonly volume?: Volume | undefined;
+}
+export const AdoptVolumeResponse: MessageCodec<AdoptVolumeResponse> = {
+  typeName: 'tessera.v1.AdoptVolumeResponse',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AdoptVolumeResponse.write, m);
+  },
+  read(r, end) {
+    const m = AdoptVolumeResponse.create() as Mutable<AdoptVolumeResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = Volume.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AdoptVolumeResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AdoptVolumeResponse.read(r, r.len);
   },
 };
 
@@ -11158,6 +11341,7 @@ export interface WorkReceiveVolume {
   readonly epoch: number;
   readonly mode: VolumeSendMode;
   readonly streamId: string;
+  readonly keepsData: boolean;
   readonly store?: ObjectStore | undefined;
 }
 export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
@@ -11167,16 +11351,18 @@ export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
     { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
     { name: 'mode', number: 3, type: 'object', shape: 'one', names: VolumeSendModeNames },
     { name: 'streamId', number: 4, type: 'string', shape: 'one' },
+    { name: 'keepsData', number: 20, type: 'bool', shape: 'one' },
     { name: 'store', number: 160, type: 'object', shape: 'one', message: (): MessageCodec<never> => ObjectStore as MessageCodec<never> },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, mode: 0, streamId: '', ...init };
+    return { volumeId: '', epoch: 0, mode: 0, streamId: '', keepsData: false, ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
     if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
     if (m.mode !== 0) w.uint32(24).int32(m.mode);
     if (m.streamId !== '') w.uint32(34).string(m.streamId);
+    if (m.keepsData !== false) w.uint32(160).bool(m.keepsData);
     if (m.store !== undefined) ObjectStore.write(m.store, w.uint32(1282).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -11201,6 +11387,9 @@ export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
           break;
         case 4:
           m.streamId = r.string();
+          break;
+        case 20:
+          m.keepsData = r.bool();
           break;
         case 160:
           m.store = ObjectStore.read(r, r.uint32() + r.pos);
@@ -11394,19 +11583,22 @@ export const VolumeReady: MessageCodec<VolumeReady> = {
 export interface WorkRemoveVolume {
   readonly volumeId: string;
   readonly epoch: number;
+  readonly isLeftover: boolean;
 }
 export const WorkRemoveVolume: MessageCodec<WorkRemoveVolume> = {
   typeName: 'tessera.v1.WorkRemoveVolume',
   fields: [
     { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
     { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'isLeftover', number: 3, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, ...init };
+    return { volumeId: '', epoch: 0, isLeftover: false, ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
     if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.isLeftover !== false) w.uint32(24).bool(m.isLeftover);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -11424,6 +11616,9 @@ export const WorkRemoveVolume: MessageCodec<WorkRemoveVolume> = {
           break;
         case 2:
           m.epoch = r.uint32();
+          break;
+        case 3:
+          m.isLeftover = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -14051,6 +14246,7 @@ export interface NodeDescription {
   readonly storeVersion: number;
   readonly upgradeMethod: UpgradeMethod;
   readonly pressures: readonly NodePressure[];
+  readonly volumeReport?: VolumeReport | undefined;
 }
 export const NodeDescription: MessageCodec<NodeDescription> = {
   typeName: 'tessera.v1.NodeDescription',
@@ -14076,6 +14272,7 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     { name: 'storeVersion', number: 60, type: 'uint32', shape: 'one' },
     { name: 'upgradeMethod', number: 70, type: 'object', shape: 'one', names: UpgradeMethodNames },
     { name: 'pressures', number: 80, type: 'object', shape: 'list', message: (): MessageCodec<never> => NodePressure as MessageCodec<never> },
+    { name: 'volumeReport', number: 90, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeReport as MessageCodec<never> },
   ],
   create(init) {
     return { hostname: '', tesseraVersion: '', runtimeName: '', runtimeVersion: '', kernelVersion: '', operatingSystem: '', engineLabels: {}, dataPathAddress: '', routes: [], tunnelKeys: [], isIpv6Off: false, volumes: [], certificateRoot: '', problems: [], allowsPrivileged: false, allowedDevices: [], storeVersion: 0, upgradeMethod: 0, pressures: [], ...init };
@@ -14107,6 +14304,7 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     if (m.storeVersion !== 0) w.uint32(480).uint32(m.storeVersion);
     if (m.upgradeMethod !== 0) w.uint32(560).int32(m.upgradeMethod);
     for (const v of m.pressures) NodePressure.write(v, w.uint32(642).fork()).ldelim();
+    if (m.volumeReport !== undefined) VolumeReport.write(m.volumeReport, w.uint32(722).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -14182,6 +14380,9 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
         case 80:
           m.pressures.push(NodePressure.read(r, r.uint32() + r.pos));
           break;
+        case 90:
+          m.volumeReport = VolumeReport.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -14191,6 +14392,110 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return NodeDescription.read(r, r.len);
+  },
+};
+
+export interface VolumeReport {
+  readonly directory: string;
+  readonly copies: readonly HeldCopy[];
+}
+export const VolumeReport: MessageCodec<VolumeReport> = {
+  typeName: 'tessera.v1.VolumeReport',
+  fields: [
+    { name: 'directory', number: 1, type: 'string', shape: 'one' },
+    { name: 'copies', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => HeldCopy as MessageCodec<never> },
+  ],
+  create(init) {
+    return { directory: '', copies: [], ...init };
+  },
+  write(m, w) {
+    if (m.directory !== '') w.uint32(10).string(m.directory);
+    for (const v of m.copies) HeldCopy.write(v, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeReport.write, m);
+  },
+  read(r, end) {
+    const m = VolumeReport.create() as Mutable<VolumeReport>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.directory = r.string();
+          break;
+        case 2:
+          m.copies.push(HeldCopy.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeReport;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeReport.read(r, r.len);
+  },
+};
+
+export interface HeldCopy {
+  readonly volumeId: string;
+  readonly epoch: number;
+  readonly phase: CopyPhase;
+  readonly folder: string;
+}
+export const HeldCopy: MessageCodec<HeldCopy> = {
+  typeName: 'tessera.v1.HeldCopy',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'phase', number: 3, type: 'object', shape: 'one', names: CopyPhaseNames },
+    { name: 'folder', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', epoch: 0, phase: 0, folder: '', ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.phase !== 0) w.uint32(24).int32(m.phase);
+    if (m.folder !== '') w.uint32(34).string(m.folder);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(HeldCopy.write, m);
+  },
+  read(r, end) {
+    const m = HeldCopy.create() as Mutable<HeldCopy>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.epoch = r.uint32();
+          break;
+        case 3:
+          m.phase = r.int32() as CopyPhase;
+          break;
+        case 4:
+          m.folder = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as HeldCopy;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return HeldCopy.read(r, r.len);
   },
 };
 
@@ -15101,6 +15406,10 @@ export interface Volume {
   readonly isRemoving: boolean;
   readonly isAutomatic: boolean;
   readonly lastBackup?: VolumeBackup | undefined;
+  readonly sinceEpoch: number;
+  readonly isFresh: boolean;
+  readonly failedMoves: readonly FailedMove[];
+  readonly search?: VolumeSearch | undefined;
 }
 export const Volume: MessageCodec<Volume> = {
   typeName: 'tessera.v1.Volume',
@@ -15115,9 +15424,13 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'isRemoving', number: 8, type: 'bool', shape: 'one' },
     { name: 'isAutomatic', number: 9, type: 'bool', shape: 'one' },
     { name: 'lastBackup', number: 10, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackup as MessageCodec<never> },
+    { name: 'sinceEpoch', number: 20, type: 'uint32', shape: 'one' },
+    { name: 'isFresh', number: 21, type: 'bool', shape: 'one' },
+    { name: 'failedMoves', number: 22, type: 'object', shape: 'list', message: (): MessageCodec<never> => FailedMove as MessageCodec<never> },
+    { name: 'search', number: 23, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeSearch as MessageCodec<never> },
   ],
   create(init) {
-    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, ...init };
+    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -15130,6 +15443,10 @@ export const Volume: MessageCodec<Volume> = {
     if (m.isRemoving !== false) w.uint32(64).bool(m.isRemoving);
     if (m.isAutomatic !== false) w.uint32(72).bool(m.isAutomatic);
     if (m.lastBackup !== undefined) VolumeBackup.write(m.lastBackup, w.uint32(82).fork()).ldelim();
+    if (m.sinceEpoch !== 0) w.uint32(160).uint32(m.sinceEpoch);
+    if (m.isFresh !== false) w.uint32(168).bool(m.isFresh);
+    for (const v of m.failedMoves) FailedMove.write(v, w.uint32(178).fork()).ldelim();
+    if (m.search !== undefined) VolumeSearch.write(m.search, w.uint32(186).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15171,6 +15488,18 @@ export const Volume: MessageCodec<Volume> = {
           break;
         case 10:
           m.lastBackup = VolumeBackup.read(r, r.uint32() + r.pos);
+          break;
+        case 20:
+          m.sinceEpoch = r.uint32();
+          break;
+        case 21:
+          m.isFresh = r.bool();
+          break;
+        case 22:
+          m.failedMoves.push(FailedMove.read(r, r.uint32() + r.pos));
+          break;
+        case 23:
+          m.search = VolumeSearch.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -15264,6 +15593,110 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
   },
 };
 
+export interface VolumeSearch {
+  readonly startedAtMs: number;
+  readonly formerManagers: readonly string[];
+}
+export const VolumeSearch: MessageCodec<VolumeSearch> = {
+  typeName: 'tessera.v1.VolumeSearch',
+  fields: [
+    { name: 'startedAtMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'formerManagers', number: 2, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { startedAtMs: 0, formerManagers: [], ...init };
+  },
+  write(m, w) {
+    if (m.startedAtMs !== 0) w.uint32(8).uint64(safe(m.startedAtMs, 'startedAtMs'));
+    for (const v of m.formerManagers) w.uint32(18).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeSearch.write, m);
+  },
+  read(r, end) {
+    const m = VolumeSearch.create() as Mutable<VolumeSearch>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.startedAtMs = toSafe(r.uint64(), 'startedAtMs');
+          break;
+        case 2:
+          m.formerManagers.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeSearch;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeSearch.read(r, r.len);
+  },
+};
+
+export interface FailedMove {
+  readonly nodeId: string;
+  readonly error: string;
+  readonly atMs: number;
+  readonly stopCount: number;
+}
+export const FailedMove: MessageCodec<FailedMove> = {
+  typeName: 'tessera.v1.FailedMove',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'error', number: 2, type: 'string', shape: 'one' },
+    { name: 'atMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'stopCount', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeId: '', error: '', atMs: 0, stopCount: 0, ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    if (m.error !== '') w.uint32(18).string(m.error);
+    if (m.atMs !== 0) w.uint32(24).uint64(safe(m.atMs, 'atMs'));
+    if (m.stopCount !== 0) w.uint32(32).uint32(m.stopCount);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(FailedMove.write, m);
+  },
+  read(r, end) {
+    const m = FailedMove.create() as Mutable<FailedMove>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.error = r.string();
+          break;
+        case 3:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 4:
+          m.stopCount = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as FailedMove;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return FailedMove.read(r, r.len);
+  },
+};
+
 export interface VolumeMove {
   readonly nodeId: string;
   readonly phase: VolumeMovePhase;
@@ -15271,6 +15704,7 @@ export interface VolumeMove {
   readonly error: string;
   readonly copiedBytes: number;
   readonly isRequested: boolean;
+  readonly failingSinceMs: number;
 }
 export const VolumeMove: MessageCodec<VolumeMove> = {
   typeName: 'tessera.v1.VolumeMove',
@@ -15281,9 +15715,10 @@ export const VolumeMove: MessageCodec<VolumeMove> = {
     { name: 'error', number: 4, type: 'string', shape: 'one' },
     { name: 'copiedBytes', number: 5, type: 'uint64', shape: 'one' },
     { name: 'isRequested', number: 6, type: 'bool', shape: 'one' },
+    { name: 'failingSinceMs', number: 20, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { nodeId: '', phase: 0, startedAtMs: 0, error: '', copiedBytes: 0, isRequested: false, ...init };
+    return { nodeId: '', phase: 0, startedAtMs: 0, error: '', copiedBytes: 0, isRequested: false, failingSinceMs: 0, ...init };
   },
   write(m, w) {
     if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
@@ -15292,6 +15727,7 @@ export const VolumeMove: MessageCodec<VolumeMove> = {
     if (m.error !== '') w.uint32(34).string(m.error);
     if (m.copiedBytes !== 0) w.uint32(40).uint64(safe(m.copiedBytes, 'copiedBytes'));
     if (m.isRequested !== false) w.uint32(48).bool(m.isRequested);
+    if (m.failingSinceMs !== 0) w.uint32(160).uint64(safe(m.failingSinceMs, 'failingSinceMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15322,6 +15758,9 @@ export const VolumeMove: MessageCodec<VolumeMove> = {
         case 6:
           m.isRequested = r.bool();
           break;
+        case 20:
+          m.failingSinceMs = toSafe(r.uint64(), 'failingSinceMs');
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -15338,6 +15777,7 @@ export interface VolumeCopy {
   readonly nodeId: string;
   readonly epoch: number;
   readonly isKept: boolean;
+  readonly expiresAtMs: number;
 }
 export const VolumeCopy: MessageCodec<VolumeCopy> = {
   typeName: 'tessera.v1.VolumeCopy',
@@ -15345,14 +15785,16 @@ export const VolumeCopy: MessageCodec<VolumeCopy> = {
     { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
     { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
     { name: 'isKept', number: 3, type: 'bool', shape: 'one' },
+    { name: 'expiresAtMs', number: 4, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { nodeId: '', epoch: 0, isKept: false, ...init };
+    return { nodeId: '', epoch: 0, isKept: false, expiresAtMs: 0, ...init };
   },
   write(m, w) {
     if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
     if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
     if (m.isKept !== false) w.uint32(24).bool(m.isKept);
+    if (m.expiresAtMs !== 0) w.uint32(32).uint64(safe(m.expiresAtMs, 'expiresAtMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15373,6 +15815,9 @@ export const VolumeCopy: MessageCodec<VolumeCopy> = {
           break;
         case 3:
           m.isKept = r.bool();
+          break;
+        case 4:
+          m.expiresAtMs = toSafe(r.uint64(), 'expiresAtMs');
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -15520,6 +15965,7 @@ export interface TaskVolume {
   readonly epoch: number;
   readonly options: Readonly<Record<string, string>>;
   readonly isNew: boolean;
+  readonly sinceEpoch: number;
 }
 export const TaskVolume: MessageCodec<TaskVolume> = {
   typeName: 'tessera.v1.TaskVolume',
@@ -15529,9 +15975,10 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     { name: 'epoch', number: 3, type: 'uint32', shape: 'one' },
     { name: 'options', number: 4, type: 'string', shape: 'map' },
     { name: 'isNew', number: 5, type: 'bool', shape: 'one' },
+    { name: 'sinceEpoch', number: 20, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, ...init };
+    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -15544,6 +15991,7 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
       e.ldelim();
     }
     if (m.isNew !== false) w.uint32(40).bool(m.isNew);
+    if (m.sinceEpoch !== 0) w.uint32(160).uint32(m.sinceEpoch);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15570,6 +16018,9 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
           break;
         case 5:
           m.isNew = r.bool();
+          break;
+        case 20:
+          m.sinceEpoch = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24891,6 +25342,8 @@ export const ControlService = {
   getVolume: method('/tessera.v1.Control/GetVolume', false, false, GetVolumeRequest, GetVolumeResponse),
   removeVolume: method('/tessera.v1.Control/RemoveVolume', false, false, RemoveVolumeRequest, RemoveVolumeResponse),
   moveVolume: method('/tessera.v1.Control/MoveVolume', false, false, MoveVolumeRequest, MoveVolumeResponse),
+  cancelVolumeMove: method('/tessera.v1.Control/CancelVolumeMove', false, false, CancelVolumeMoveRequest, CancelVolumeMoveResponse),
+  adoptVolume: method('/tessera.v1.Control/AdoptVolume', false, false, AdoptVolumeRequest, AdoptVolumeResponse),
   backupVolume: method('/tessera.v1.Control/BackupVolume', false, true, BackupVolumeRequest, VolumeChunk),
   restoreVolume: method('/tessera.v1.Control/RestoreVolume', true, true, RestoreVolumeRequest, RestoreVolumeResponse),
   listTasks: method('/tessera.v1.Control/ListTasks', false, false, ListTasksRequest, ListTasksResponse),

@@ -3,8 +3,9 @@ import { ClusterError, seededRandom, silentLogger, silentMetrics, sleep } from '
 import type { Random } from '#lib';
 import { ContainerSpec, Mount, MountKind, NodeState, TaskSpec, TaskState } from '#proto';
 import { VolumeSendMode, WorkReceiveVolume, WorkSendVolume } from '#proto';
-import type { Task, Volume, VolumeCopy } from '#proto';
+import type { Task, Volume, WorkRemoveVolume } from '#proto';
 import { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
+import { storeVersion } from '#manager/store/stored-versions';
 import type { VolumeTransfer, VolumeTransfers } from '#manager/volumes/transfers';
 import { VolumeMover } from '#manager/volumes/volume-mover';
 import type { ProposalFate } from './faulty-replicator.ts';
@@ -22,6 +23,8 @@ export class VolumeWorld implements VolumeTransfers {
   /** Probability that a step of a copy fails, before or after it takes effect. */
   hazard = 0;
   copies = 0;
+  /** The error of a copy, if it fails. */
+  obstacle: (transfer: VolumeTransfer) => ClusterError | undefined = () => undefined;
   readonly faults: string[] = [];
   /** The last number that a task wrote, which the next one must read. */
   written = 0;
@@ -39,20 +42,34 @@ export class VolumeWorld implements VolumeTransfers {
     });
   }
 
-  async start(nodeCount: number, spec = {}): Promise<void> {
+  async start(nodeCount: number, spec = {}, volumes = ['data']): Promise<void> {
     await this.world.addNodes(nodeCount);
-    for (let at = 1; at <= nodeCount; at++) {
-      this.hosts.set(`n${at}`, new SimulatedVolumes());
-      await this.world.changeNode(`n${at}`, (node) => ({
-        ...node,
-        description: node.description && { ...node.description, storeVersion: 1 },
-      }));
-    }
+    for (let at = 1; at <= nodeCount; at++) await this.attach(`n${at}`, new SimulatedVolumes());
     this.lead();
-    const mount = Mount.create({ kind: MountKind.CLUSTER, source: 'data', target: '/data' });
-    const task = TaskSpec.create({ containers: [ContainerSpec.create({ mounts: [mount] })] });
+    const mounts = volumes.map((source) =>
+      Mount.create({ kind: MountKind.CLUSTER, source, target: `/${source}` }),
+    );
+    const task = TaskSpec.create({ containers: [ContainerSpec.create({ mounts })] });
     await this.world.createService(aServiceOf('db', { task, spec }));
     await this.world.untilRunning('db', 1);
+  }
+
+  /** The node has this disk, and reports what is on it. */
+  async attach(nodeId: string, host: SimulatedVolumes): Promise<void> {
+    this.hosts.set(nodeId, host);
+    const report = async (): Promise<void> => {
+      const volumeReport = await host.report();
+      await this.world.store.update((tx) => {
+        const node = tx.get('node', nodeId);
+        if (node?.description === undefined) return;
+        tx.update('node', {
+          ...node,
+          description: { ...node.description, storeVersion, volumeReport },
+        });
+      });
+    };
+    host.onChange(() => void report().catch(() => undefined));
+    await this.world.clock.resolve(report(), 10_000);
   }
 
   lead(): void {
@@ -120,6 +137,8 @@ export class VolumeWorld implements VolumeTransfers {
       if (isUsed) throw new ClusterError('FAILED_PRECONDITION', 'a task still uses the volume');
     }
     await this.#step();
+    const obstacle = this.obstacle(transfer);
+    if (obstacle !== undefined) throw obstacle;
     await to.receive(request, from.send(WorkSendVolume.create({ volumeId, epoch, mode })));
     await this.#step();
     return 1;
@@ -129,9 +148,9 @@ export class VolumeWorld implements VolumeTransfers {
     return Promise.resolve();
   }
 
-  async remove(volumeId: string, { nodeId, epoch }: VolumeCopy): Promise<void> {
+  async remove(nodeId: string, request: WorkRemoveVolume): Promise<void> {
     await this.#step();
-    await this.#host(nodeId).remove({ volumeId, epoch });
+    await this.#host(nodeId).remove(request);
     await this.#step();
   }
 
@@ -156,9 +175,10 @@ export class VolumeWorld implements VolumeTransfers {
     if (state !== TaskState.RUNNING || volume === undefined || this.#writers.has(task.id)) return;
     const { volumeId } = volume;
     this.#writers.set(task.id, { nodeId: task.nodeId, volumeId });
-    await this.hosts
-      .get(task.nodeId)
-      ?.open(volume)
-      .catch((error: unknown) => this.faults.push(`${task.nodeId}: ${String(error)}`));
+    for (const one of task.volumes)
+      await this.hosts
+        .get(task.nodeId)
+        ?.open(one)
+        .catch((error: unknown) => this.faults.push(`${task.nodeId}: ${String(error)}`));
   }
 }

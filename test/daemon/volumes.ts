@@ -1,14 +1,16 @@
 /** Volumes through the whole program: tsctl, managers, agents and real files; only the containers are simulated. */
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { clusterVolumes } from '#agent/volumes/cluster-volumes-io';
+import { ClusterError } from '#lib';
 import { NodeRole } from '#proto';
 import { attempt, run } from '#test/_support/command';
 import { awaitReady, cluster, joinTo } from '#test/_support/daemon-cluster';
 import { tsctlPath } from '#test/_support/lab';
 import type { TaskView } from '#test/_support/lab';
 import { poll } from '#test/_support/poll';
+import { SimulatedLab } from '#test/_support/simulated-lab';
 import type { TestDaemon } from '#test/_support/test-daemon';
 import { TinyS3, s3Keys } from '#test/_support/tiny-s3';
 import { sh } from '#test/_support/volume-copy';
@@ -16,7 +18,6 @@ import { sh } from '#test/_support/volume-copy';
 interface VolumeView {
   readonly id: string;
   readonly nodeId: string;
-  readonly oldCopies?: readonly unknown[];
 }
 
 const folderOf = ({ directory }: TestDaemon, id: string): string =>
@@ -70,8 +71,12 @@ test('data follows its task on a drain, and comes back from a backup after a los
   await tsctl('node', 'drain', daemonOf(first).name);
   const second = await running(first);
   t.is(readFileSync(join(folderOf(daemonOf(second), id), 'rows'), 'utf8'), 'one');
-  await poll('the earlier copy is deleted', async () => (await volume()).oldCopies === undefined);
-  t.false(existsSync(folderOf(daemonOf(first), id)));
+  t.regex(
+    await tsctl('volume', 'inspect', '--pretty', 'db'),
+    new RegExp(
+      `Old copies: +host\\d:${folderOf(daemonOf(first), id)}, from before a move, kept until 2`,
+    ),
+  );
   t.regex(await tsctl('volume', 'ls'), new RegExp(`local +db +${daemonOf(second).name} `));
   const { metrics } = daemonOf(first);
   t.regex(await metrics.render(), /streams_total\{kind="volume-send",outcome="ok"\}/);
@@ -93,11 +98,66 @@ test('data follows its task on a drain, and comes back from a backup after a los
     const text = await tsctl('why', 'db');
     return text.includes('volume restore') && text;
   });
-  t.regex(reason, /volume db is on host\d, which is down: wait for the node, restore a backup/);
+  t.regex(
+    reason,
+    /volume db is on host\d, which is down: wait for the node, use the copy on .*, restore a backup/,
+  );
   t.log(reason);
   await tsctl('volume', 'restore', 'db', archive);
   const third = await running(second);
   t.is(readFileSync(join(folderOf(daemonOf(third), id), 'rows'), 'utf8'), 'one');
+});
+
+test('a task waits for a missing folder, and a move that fails or is cancelled leaves it running', async (t) => {
+  const lab = await SimulatedLab.up(2);
+  t.teardown(() => lab.close());
+  for (const daemon of lab.hosts.map((host) => lab.daemon(host))) {
+    await daemon.stop();
+    daemon.clusterVolumes = clusterVolumes(join(daemon.directory, 'volumes'));
+    await daemon.start();
+  }
+  await awaitReady(lab.daemon('host1'), 2);
+  const tsctl = (line: string): Promise<string> => lab.tsctl(line.split(' '));
+  const shows = (line: string, text: string): Promise<string> =>
+    poll(`${line} shows ${text}`, async () => {
+      const { stdout } = await lab.tryTsctl(line.split(' '));
+      return stdout.includes(text) && stdout;
+    });
+  await tsctl('node cordon host2');
+  await tsctl('service create -d --name db --mount type=cluster,source=db,target=/data busybox');
+  await lab.awaitRunning('db', 1);
+  await tsctl('node uncordon host2');
+  const [{ id }] = JSON.parse(await tsctl('volume inspect db')) as [VolumeView];
+  const [source, target] = [folderOf(lab.daemon('host1'), id), folderOf(lab.daemon('host2'), id)];
+  writeFileSync(join(source, 'rows'), 'one');
+  await tsctl('service scale -d db=0');
+  await lab.awaitRunning('db', 0);
+
+  renameSync(source, `${source}-aside`);
+  await tsctl('service scale -d db=1');
+  const reason = await shows('why db', 'volume db is missing on host1');
+  t.regex(reason, /mount its disk or put \S+ back, restore a backup .*, or start empty/);
+  t.log(reason);
+  t.false(existsSync(source));
+  renameSync(`${source}-aside`, source);
+  await lab.awaitRunning('db', 1);
+
+  const volumes = lab.daemon('host2').clusterVolumes ?? {};
+  let error = new ClusterError('DISK_FULL', 'no space left on host2');
+  Object.assign(volumes, { prepare: () => Promise.reject(error) });
+  const failed = await lab.tryTsctl(['volume', 'move', 'db', 'host2']);
+  t.is(failed.code, 1);
+  t.regex(failed.stderr, /volume db was not moved to host2, and is on host1: no space left/);
+  t.log(await shows('volume inspect --pretty db', 'failed, to host2: no space left'));
+  error = new ClusterError('UNAVAILABLE', 'try again');
+  await tsctl('volume move -d db host2');
+  await tsctl('volume move --cancel db');
+  t.regex(await tsctl('volume ls'), /db +host1 (?!->)/);
+  t.is(lab.runningOf('db', ['host1']).length, 1);
+  t.is(readFileSync(join(source, 'rows'), 'utf8'), 'one');
+  t.false(existsSync(target));
+  const refused = await lab.tryTsctl(['volume', 'adopt', 'db', 'host2']);
+  t.regex(refused.stderr, /node host2 has no complete copy of volume db/);
 });
 
 test('the node with the data writes backups into an S3-compatible store, and restores them', async (t) => {

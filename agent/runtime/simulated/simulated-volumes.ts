@@ -1,4 +1,4 @@
-import { VolumeSendMode } from '#proto';
+import { CopyPhase, HeldCopy, VolumeReport, VolumeSendMode } from '#proto';
 import type {
   TaskVolume,
   WorkReceiveVolume,
@@ -9,8 +9,11 @@ import type {
 import type { ClusterVolumes } from '../../volumes/cluster-volumes.ts';
 import {
   closed,
+  copyPhases,
+  isCreating,
+  isInTheWay,
   isRemovable,
-  isReplacing,
+  missingData,
   opened,
   received,
   receiving,
@@ -22,9 +25,14 @@ interface Held {
   readonly data: string;
 }
 
+const directory = '/volumes/.cluster';
+
 /** Volumes whose data is a single string; every copy is complete. */
 export class SimulatedVolumes implements ClusterVolumes {
   readonly #held = new Map<string, Held>();
+  /** What was set aside, by volume id. */
+  readonly #aside = new Map<string, readonly Held[]>();
+  #onChange: (() => void) | undefined;
   /** Ids of the volumes that the host has mounted. */
   readonly mounted = new Set<string>();
   /** Pids of the containers that a test has paused. */
@@ -50,6 +58,43 @@ export class SimulatedVolumes implements ClusterVolumes {
     return this.#held.size === 0;
   }
 
+  /** The data of every copy on the host, or of those of one volume: current, partial or set aside. */
+  copies(volumeId?: string): readonly string[] {
+    const all = [...[...this.#held].map(([id, held]) => [id, [held]] as const), ...this.#aside];
+    return all.flatMap(([id, held]) =>
+      id === (volumeId ?? id) ? held.map(({ data }) => data) : [],
+    );
+  }
+
+  /** Takes the volume's data away, like a disk that is not mounted. Returns a function that puts it back. */
+  hide(volumeId: string): () => void {
+    const held = this.#held.get(volumeId);
+    this.#held.delete(volumeId);
+    this.#onChange?.();
+    return () => {
+      if (held === undefined) return;
+      this.#setAside(volumeId);
+      this.#held.set(volumeId, held);
+      this.#onChange?.();
+    };
+  }
+
+  report(): Promise<VolumeReport> {
+    const current = [...this.#held].map(([volumeId, { state }]) =>
+      HeldCopy.create({ volumeId, epoch: state.epoch, phase: copyPhases[state.phase] }),
+    );
+    const aside = [...this.#aside].flatMap(([volumeId, all]) =>
+      all.map(({ state: { epoch } }) =>
+        HeldCopy.create({ volumeId, epoch, phase: CopyPhase.SET_ASIDE, folder: `_data.${epoch}` }),
+      ),
+    );
+    return Promise.resolve(VolumeReport.create({ directory, copies: [...current, ...aside] }));
+  }
+
+  onChange(listener: () => void): void {
+    this.#onChange = listener;
+  }
+
   isPaused(pid: number): boolean {
     return this.pausedPids.has(pid);
   }
@@ -57,13 +102,17 @@ export class SimulatedVolumes implements ClusterVolumes {
   async open(volume: TaskVolume): Promise<string> {
     const { volumeId, options } = volume;
     if (Object.keys(options).length > 0) this.mounted.add(volumeId);
-    const isEmptied = isReplacing(this.state(volumeId), volume);
-    this.#change(volumeId, (state) => opened(state, volume));
-    if (isEmptied) this.write(volumeId, '');
-    return Promise.resolve(`/volumes/.cluster/${volumeId}/_data`);
+    else {
+      const state = opened(this.state(volumeId), volume);
+      if (isCreating(this.state(volumeId), volume)) this.#setAside(volumeId);
+      else this.#require(volumeId);
+      this.#change(volumeId, () => state);
+    }
+    return Promise.resolve(`${directory}/${volumeId}/_data`);
   }
 
   async close(volumeId: string, epoch: number): Promise<void> {
+    this.#require(volumeId);
     this.#change(volumeId, (state) => closed(state, epoch));
     return Promise.resolve();
   }
@@ -74,30 +123,37 @@ export class SimulatedVolumes implements ClusterVolumes {
   }
 
   async *send({ volumeId }: WorkSendVolume): AsyncGenerator<Uint8Array> {
-    yield await Promise.resolve(Buffer.from(this.read(volumeId) ?? ''));
+    yield await Promise.resolve(Buffer.from(this.#require(volumeId).data));
   }
 
   async prepare({ volumeId, epoch, mode }: WorkReceiveVolume): Promise<string> {
     if (mode === VolumeSendMode.ARCHIVE) return '';
-    this.#change(volumeId, (state) => receiving(state, epoch));
+    const state = receiving(this.state(volumeId), epoch);
+    if (isInTheWay(this.state(volumeId), epoch)) this.#setAside(volumeId);
+    this.#change(volumeId, () => state);
     return Promise.resolve(this.state(volumeId)?.copy ?? '');
   }
 
   async receive(
-    { volumeId, epoch, mode }: WorkReceiveVolume,
+    { volumeId, epoch, mode, keepsData }: WorkReceiveVolume,
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     const data = await textOf(chunks);
-    if (mode === VolumeSendMode.ARCHIVE) this.#change(volumeId, (state) => receiving(state, epoch));
+    const isArchive = mode === VolumeSendMode.ARCHIVE;
+    const state = isArchive ? receiving(this.state(volumeId), epoch) : this.state(volumeId);
+    if (state?.phase !== 'receiving' || state.epoch !== epoch)
+      throw new Error('the volume is not prepared for a copy');
+    if (keepsData) this.#setAside(volumeId);
+    this.#change(volumeId, () => received(state, 'copy', mode !== VolumeSendMode.AHEAD));
     this.write(volumeId, data);
-    this.#change(volumeId, (state) => {
-      if (state?.phase !== 'receiving') throw new Error('the volume is not prepared for a copy');
-      return received(state, 'copy', mode !== VolumeSendMode.AHEAD);
-    });
   }
 
-  async remove({ volumeId, epoch }: WorkRemoveVolume): Promise<void> {
-    if (isRemovable(this.state(volumeId), epoch)) this.#held.delete(volumeId);
+  async remove(request: WorkRemoveVolume): Promise<void> {
+    const { volumeId, isLeftover } = request;
+    if (!isRemovable(this.state(volumeId), request)) return;
+    this.#held.delete(volumeId);
+    if (!isLeftover) this.#aside.delete(volumeId);
+    this.#onChange?.();
     return Promise.resolve();
   }
 
@@ -111,6 +167,20 @@ export class SimulatedVolumes implements ClusterVolumes {
   #change(volumeId: string, next: (state: VolumeState | undefined) => VolumeState): void {
     const held = this.#held.get(volumeId);
     this.#held.set(volumeId, { data: held?.data ?? '', state: next(held?.state) });
+    this.#onChange?.();
+  }
+
+  #require(volumeId: string): Held {
+    const held = this.#held.get(volumeId);
+    if (held === undefined) throw missingData(`${directory}/${volumeId}/_data`);
+    return held;
+  }
+
+  #setAside(volumeId: string): void {
+    const held = this.#held.get(volumeId);
+    this.#held.delete(volumeId);
+    if (held !== undefined && held.data !== '')
+      this.#aside.set(volumeId, [...(this.#aside.get(volumeId) ?? []), held]);
   }
 }
 

@@ -12,9 +12,10 @@ import {
 import { readdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { Readable } from 'node:stream';
 import test from 'ava';
 import { silentLogger } from '#lib';
-import { TaskVolume, VolumeSendMode, WorkReceiveVolume, WorkSendVolume } from '#proto';
+import { CopyPhase, TaskVolume, VolumeSendMode, WorkReceiveVolume, WorkSendVolume } from '#proto';
 import type { ClusterVolumes } from '#agent/volumes/cluster-volumes';
 import { clusterVolumes } from '#agent/volumes/cluster-volumes-io';
 import { poll } from '#test/_support/poll';
@@ -126,10 +127,59 @@ test('a volume that starts empty moves older data aside, and a stale removal is 
   const folder = await open(host, 1, true);
   writeFileSync(join(folder, 'old'), '');
   t.is(sh(await open(host, 3, true), 'ls; ls ..'), '_data\n_data.1\nstate.json\n');
-  await host.remove({ volumeId, epoch: 2 });
+  await host.remove({ volumeId, epoch: 2, isLeftover: false });
   t.is(sh(folder, 'ls ..'), '_data\n_data.1\nstate.json\n');
-  await host.remove({ volumeId, epoch: 3 });
+  await host.remove({ volumeId, epoch: 3, isLeftover: false });
   t.throws(() => sh(folder, 'ls'));
+});
+
+test('missing data is never replaced by an empty folder, and is used again when it is back', async (t) => {
+  const host = newHost();
+  const folder = await open(host, 1, true);
+  writeFileSync(join(folder, 'rows'), 'kept');
+  const missing = { code: 'DATA_LOSS' };
+  for (const path of [folder, join(folder, '..')]) {
+    sh('/', `mv '${path}' '${path}-aside'`);
+    await t.throwsAsync(open(host, 1), missing);
+    await t.throwsAsync(host.close(volumeId, 1), missing);
+    for (const mode of [AHEAD, ARCHIVE]) {
+      const request = WorkSendVolume.create({ volumeId, epoch: 1, mode });
+      await t.throwsAsync(Array.fromAsync(host.send(request, [], signal)), missing);
+    }
+    t.deepEqual((await host.report()).copies, []);
+    sh('/', `test ! -e '${path}'; mv '${path}-aside' '${path}'`);
+    t.is(sh(await open(host, 1), 'cat rows'), 'kept');
+  }
+  const later = TaskVolume.create({ volumeId, epoch: 5, sinceEpoch: 4 });
+  await t.throwsAsync(host.open(later, signal), { ...missing, message: /outdated copy/ });
+  sh(folder, 'rm ../state.json');
+  t.is(sh(await host.open(later, signal), 'cat rows'), 'kept');
+});
+
+test('a move or restore sets complete data aside, and only removing the volume deletes it', async (t) => {
+  const host = newHost();
+  const folder = await open(host, 1, true);
+  writeFileSync(join(folder, 'rows'), 'lost');
+  const rows = (): string => sh(join(folder, '..'), 'grep -r . _data*');
+  for (const epoch of [1, 4]) await host.remove({ volumeId, epoch, isLeftover: true });
+  t.is(rows(), '_data/rows:lost\n');
+  await host.prepare(WorkReceiveVolume.create({ volumeId, epoch: 4, mode: AHEAD }));
+  await host.remove({ volumeId, epoch: 4, isLeftover: true });
+  t.is(rows(), '_data.1/rows:lost\n');
+  writeFileSync(join(await open(host, 5, true), 'rows'), 'backup');
+  const send = WorkSendVolume.create({ volumeId, epoch: 5, mode: ARCHIVE });
+  const archive = await Array.fromAsync(host.send(send, [], signal));
+  writeFileSync(join(folder, 'rows'), 'later');
+  const restore = WorkReceiveVolume.create({ volumeId, epoch: 7, mode: ARCHIVE, keepsData: true });
+  await host.receive(restore, Readable.from(archive), signal);
+  t.is(rows(), '_data/rows:backup\n_data.1/rows:lost\n_data.5/rows:later\n');
+  t.like((await host.report()).copies, [
+    { epoch: 7, phase: CopyPhase.RECEIVED },
+    { epoch: 1, folder: '_data.1' },
+    { epoch: 5, folder: '_data.5' },
+  ]);
+  await host.remove({ volumeId, epoch: 7, isLeftover: false });
+  t.deepEqual((await host.report()).copies, []);
 });
 
 test('a volume is not removed while other storage is still mounted in it', async (t) => {
@@ -139,7 +189,9 @@ test('a volume is not removed while other storage is still mounted in it', async
   t.teardown(() => sh('/', `while umount '${mounted}'; do :; done 2>/dev/null; true`));
   const mount = `mount -t tmpfs test '${mounted}'`;
   sh('/', `mkdir '${mounted}'; ${mount}; echo kept >'${mounted}/remote'; ${mount}`);
-  await t.throwsAsync(host.remove({ volumeId, epoch: 1 }), { message: /still mounted/ });
+  await t.throwsAsync(host.remove({ volumeId, epoch: 1, isLeftover: false }), {
+    message: /still mounted/,
+  });
   t.is(sh(mounted, 'cat remote'), 'kept\n');
 });
 
@@ -195,7 +247,9 @@ test('a volume whose state a newer version has written is left as it is', async 
   const newer = '{"format":2,"epoch":1,"phase":"open","copy":""}';
   writeFileSync(join(folder, '../state.json'), newer);
   await t.throwsAsync(open(host, 2, true), { code: 'NEWER_FORMAT' });
-  await t.throwsAsync(host.remove({ volumeId, epoch: 9 }), { code: 'NEWER_FORMAT' });
+  await t.throwsAsync(host.remove({ volumeId, epoch: 9, isLeftover: false }), {
+    code: 'NEWER_FORMAT',
+  });
   t.is(sh(folder, 'cat rows ../state.json'), `kept${newer}`);
 });
 

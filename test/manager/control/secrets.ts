@@ -52,6 +52,8 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   getVolume: { ref: 'data' },
   removeVolume: { ref: 'data' },
   moveVolume: { ref: 'data', nodeRef: 'n1' },
+  cancelVolumeMove: { ref: 'data' },
+  adoptVolume: { ref: 'data', nodeRef: 'n1' },
   backupVolume: undefined,
   restoreVolume: undefined,
   createService: { spec },

@@ -25,6 +25,10 @@ import {
   TaintEffect,
   TaskState,
   TaskStatus,
+  TaskVolume,
+  Volume,
+  VolumeMove,
+  VolumeReport,
 } from '#proto';
 import type { Task } from '#proto';
 import { networkFaults } from '#test/_support/network-invariants';
@@ -82,9 +86,45 @@ test('every table of the store survives backup and restore', async (t) => {
     const before = sampleOf(table);
     const after = state.get(table, before.id);
     t.truthy(after, `table ${table} is lost`);
-    if (table !== 'cluster') t.deepEqual(after, backup.get(table, before.id), table);
+    if (table !== 'cluster' && table !== 'volume')
+      t.deepEqual(after, backup.get(table, before.id), table);
   }
   t.is(state.get('node', 'self')?.role, NodeRole.MANAGER);
+});
+
+test('a restore trusts nothing that the backup says about the data of volumes', async (t) => {
+  const volumeReport = VolumeReport.create({ directory: '/volumes' });
+  const named = (hostname: string): NodeDescription =>
+    NodeDescription.create({ hostname, volumeReport });
+  const volume = Volume.create({
+    id: 'v',
+    nodeId: 'w',
+    epoch: 4,
+    move: VolumeMove.create({ nodeId: 'm' }),
+  });
+  const opening = {
+    nodeId: 'w',
+    desiredState: TaskState.RUNNING,
+    volumes: [TaskVolume.create({ isNew: true })],
+  };
+  const state = await restored(
+    backupState({
+      node: [
+        aNode('w', { description: named('w') }),
+        aNode('m', { role: NodeRole.MANAGER, description: named('host-m') }),
+      ],
+      volume: [volume],
+      task: [
+        aTask({ id: 'opening', ...opening }),
+        aTask({ id: 'open', ...opening, status: running }),
+      ],
+    }),
+  );
+  const search = { startedAtMs: nowMs, formerManagers: ['host-m'] };
+  t.like(state.get('volume', 'v'), { nodeId: 'w', epoch: 4, move: undefined, search });
+  t.like(state.get('node', 'w')?.description, { hostname: 'w', volumeReport: undefined });
+  t.falsy(state.get('task', 'opening'));
+  t.truthy(state.get('task', 'open'));
 });
 
 test('a restore replaces both join tokens, and records its time', async (t) => {

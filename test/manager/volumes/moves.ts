@@ -1,13 +1,25 @@
 /** Volumes move with their tasks: never two writers, never lost data, whatever fails in between. */
 import test from 'ava';
-import { seededRandom } from '#lib';
-import { Availability, NodeSpec, NodeState, TaskSpec, VolumeLossAction } from '#proto';
+import { ClusterError, seededRandom } from '#lib';
+import {
+  Availability,
+  NodePressure,
+  NodeSpec,
+  NodeState,
+  PressureKind,
+  TaskSpec,
+  VolumeLossAction,
+  VolumeSendMode,
+} from '#proto';
+import type { Volume } from '#proto';
+import { adoptCopy, cancelMove } from '#manager/volumes/volume-changes';
 import type { ProposalFate } from '#test/_support/faulty-replicator';
 import { withConstraints } from '#test/_support/orchestration';
 import { VolumeWorld } from '#test/_support/volume-world';
 
 const drained = NodeSpec.create({ availability: Availability.DRAIN });
 const active = NodeSpec.create();
+const hourMs = 3_600_000;
 
 async function writeFor(sim: VolumeWorld, seconds: number): Promise<void> {
   for (let at = 0; at < seconds * 10; at++) {
@@ -16,7 +28,7 @@ async function writeFor(sim: VolumeWorld, seconds: number): Promise<void> {
   }
 }
 
-test('a drain moves the volume, and the earlier copy is deleted', async (t) => {
+test('a drain moves the volume, and the earlier copy is deleted after a day', async (t) => {
   const sim = new VolumeWorld(1);
   await sim.start(3);
   await writeFor(sim, 1);
@@ -25,6 +37,9 @@ test('a drain moves the volume, and the earlier copy is deleted', async (t) => {
   await writeFor(sim, 20);
   t.not(sim.nodeId, before);
   t.is(sim.nodeId, sim.volume?.nodeId ?? '');
+  await sim.world.clock.advance(23 * hourMs);
+  t.is(sim.hosts.get(before)?.copies().length, 1);
+  await sim.world.clock.advance(hourMs + 10_000);
   t.deepEqual(sim.volume?.oldCopies, []);
   t.is(sim.hosts.get(before)?.read(sim.volume?.id ?? ''), undefined);
   t.true(sim.written > 100);
@@ -123,7 +138,237 @@ test('a lost task does not run on once its volume was restored on another node',
   sim.world.lead();
   await sim.world.clock.advance(1_000);
   const old = sim.world.tasks('db').find((task) => task.nodeId === before);
-  t.is(old?.stopReason, 'its volume was replaced by one on another node');
+  t.is(old?.stopReason, 'the data of its volume was replaced');
+});
+
+const drain = (sim: VolumeWorld, id: string): Promise<void> =>
+  sim.world.changeNode(id, (node) => ({ ...node, spec: drained }));
+
+async function changeVolume(sim: VolumeWorld, change: (volume: Volume) => Volume): Promise<void> {
+  await sim.world.write((tx) => {
+    const volume = tx.byName('volume', 'data');
+    if (volume !== undefined) tx.update('volume', change(volume));
+  });
+}
+
+/** A world whose task has written for a second. `first`: its node. */
+async function written(nodeCount: number, spec = {}, volumes = ['data']) {
+  const sim = new VolumeWorld(7);
+  await sim.start(nodeCount, spec, volumes);
+  await writeFor(sim, 1);
+  return { sim, first: sim.nodeId, id: sim.volume?.id ?? '' };
+}
+
+/** As `written`, and the volume has moved to the other of two nodes. */
+async function moved() {
+  const { sim, first, id } = await written(2);
+  await drain(sim, first);
+  await writeFor(sim, 10);
+  await sim.world.changeNode(first, (node) => ({ ...node, spec: active }));
+  return { sim, first, id, second: sim.nodeId };
+}
+
+const full = new ClusterError('DISK_FULL', 'no space left');
+const isFinal = ({ mode }: { readonly mode: VolumeSendMode }): boolean =>
+  mode === VolumeSendMode.FINAL;
+
+const shortOfDisk = (sim: VolumeWorld, id: string): Promise<void> =>
+  sim.world.changeNode(id, (node) => ({
+    ...node,
+    description: node.description && {
+      ...node.description,
+      pressures: [NodePressure.create({ kind: PressureKind.DISK })],
+    },
+  }));
+
+test('the earlier copy is deleted when its disk is short, but not while it may be the last one', async (t) => {
+  const { sim, first, second, id } = await moved();
+  const putBack = sim.hosts.get(second)?.hide(id);
+  await sim.world.clock.advance(100);
+  await shortOfDisk(sim, first);
+  await sim.world.clock.advance(30_000);
+  await sim.world.loseNode(second);
+  putBack?.();
+  await sim.world.clock.advance(30_000);
+  t.is(sim.hosts.get(first)?.copies().length, 1);
+  await sim.world.setNodeState(second, NodeState.READY);
+  await sim.world.clock.advance(10_000);
+  t.deepEqual(sim.hosts.get(first)?.copies(), []);
+});
+
+test('a move back replaces the earlier copy', async (t) => {
+  const { sim, first, second } = await moved();
+  await drain(sim, second);
+  await writeFor(sim, 10);
+  t.is(sim.nodeId, first);
+  t.deepEqual(sim.hosts.get(first)?.copies(), [String(sim.written)]);
+  t.deepEqual(sim.faults, []);
+});
+
+test('the earlier copy can be adopted when the new node is lost', async (t) => {
+  const { sim, first, second } = await moved();
+  await sim.world.loseNode(second);
+  const nodes = sim.world.store.view((tx) => [...tx.list('node')]);
+  await changeVolume(sim, (volume) => adoptCopy(volume, first, nodes));
+  await sim.world.clock.advance(10_000);
+  t.is(sim.nodeId, first);
+  t.true(Number(sim.hosts.get(first)?.copies()[0]) >= 10);
+  t.like(sim.volume?.oldCopies, [{ nodeId: second, isKept: true }]);
+  t.deepEqual(sim.faults, []);
+});
+
+for (const outcome of ['completes', 'fails'])
+  test(`lost data that was kept survives a later move to its node that ${outcome}`, async (t) => {
+    const { sim, first } = await written(2, { volumeLoss: VolumeLossAction.EMPTY });
+    const lost = String(sim.written);
+    await sim.world.loseNode(first);
+    await sim.world.clock.advance(70_000);
+    sim.world.silent.clear();
+    await sim.world.setNodeState(first, NodeState.READY);
+    sim.world.nudge();
+    if (outcome === 'fails') sim.obstacle = () => full;
+    await drain(sim, sim.nodeId);
+    await sim.world.clock.advance(30_000);
+    t.is(sim.nodeId === first, outcome === 'completes');
+    t.true(sim.hosts.get(first)?.copies().includes(lost));
+    t.true(sim.volume?.oldCopies.some(({ nodeId, isKept }) => nodeId === first && isKept));
+    await sim.world.changeService('db', (service) => ({ ...service, isRemoving: true }));
+    await sim.world.clock.advance(5_000);
+    await changeVolume(sim, (volume) => ({ ...volume, isRemoving: true }));
+    await sim.world.clock.advance(20_000);
+    t.deepEqual(
+      [...sim.hosts.values()].flatMap((host) => host.copies()),
+      [],
+    );
+  });
+
+for (const error of [full, new ClusterError('UNAVAILABLE', 'the connection was lost')])
+  test(`after a last pass with ${error.code} the task runs on the drained source, and is stopped three times at most`, async (t) => {
+    const { sim, first } = await written(2);
+    const stopped = new Set<number>();
+    sim.obstacle = (transfer) => {
+      if (!isFinal(transfer)) return undefined;
+      stopped.add(transfer.epoch);
+      return error;
+    };
+    await drain(sim, first);
+    await writeFor(sim, 10);
+    await sim.changeLeader();
+    await writeFor(sim, 25);
+    t.is(sim.nodeId, first);
+    t.like(sim.volume?.failedMoves, [{ error: error.message, stopCount: 1 }]);
+    await sim.world.clock.advance(hourMs / 2);
+    await writeFor(sim, 1);
+    t.is(stopped.size, 3);
+    t.is(sim.nodeId, first);
+    t.deepEqual(
+      [...sim.hosts.values()].flatMap((host) => host.copies()),
+      [String(sim.written)],
+    );
+    t.deepEqual(sim.faults, []);
+  });
+
+test('a drain whose target is full goes on to another node, with all volumes of the task', async (t) => {
+  const { sim, first, id } = await written(3, {}, ['data', 'logs']);
+  let fullNodeId = '';
+  sim.obstacle = (transfer) => {
+    fullNodeId ||= transfer.toNodeId;
+    const isFull = transfer.toNodeId === fullNodeId && transfer.volumeId === id;
+    return isFull && isFinal(transfer) ? full : undefined;
+  };
+  await drain(sim, first);
+  await writeFor(sim, 60);
+  t.false([first, fullNodeId, ''].includes(sim.nodeId));
+  t.deepEqual(sim.faults, []);
+});
+
+test('a task runs on the source again when the target is lost during the last pass', async (t) => {
+  const { sim, first } = await written(2);
+  sim.obstacle = (transfer) =>
+    isFinal(transfer) ? new ClusterError('UNAVAILABLE', 'cut') : undefined;
+  await drain(sim, first);
+  await sim.world.clock.until(() => (sim.volume?.move?.error ?? '') !== '', 10_000, 'an error');
+  await sim.world.loseNode(sim.volume?.move?.nodeId ?? '');
+  await writeFor(sim, 2);
+  t.is(sim.nodeId, first);
+  t.deepEqual(sim.faults, []);
+});
+
+test('a cancelled move is not started again until the next drain', async (t) => {
+  const { sim, first } = await written(3);
+  await drain(sim, first);
+  await sim.world.clock.until(() => sim.nodeId === '', 10_000, 'the task is stopped');
+  await changeVolume(sim, (volume) => cancelMove(volume, sim.world.clock.now()));
+  await sim.world.clock.advance(900_000);
+  t.is(sim.nodeId, first);
+  await sim.world.changeNode(first, (node) => ({ ...node, spec: active }));
+  await writeFor(sim, 1);
+  await drain(sim, first);
+  await writeFor(sim, 10);
+  t.false([first, ''].includes(sim.nodeId));
+  t.deepEqual(sim.faults, []);
+});
+
+for (const [hostname, isFound] of [
+  ['the same', true],
+  ['another', false],
+] as const)
+  test(`the data of a node that is down is ${isFound ? '' : 'not '}taken from a new node with ${hostname} host name`, async (t) => {
+    const { sim, first } = await written(2);
+    const [[other = ''] = []] = [...sim.hosts].filter(([id]) => id !== first);
+    const disk = sim.hosts.get(first);
+    await sim.world.loseNode(first);
+    if (isFound)
+      await sim.world.changeNode(other, (node) => ({
+        ...node,
+        description: node.description && { ...node.description, hostname: first },
+      }));
+    if (disk !== undefined) await sim.attach(other, disk);
+    await sim.world.clock.advance(10_000);
+    t.is(sim.volume?.nodeId, isFound ? other : first);
+    await sim.world.write((tx) => tx.remove('node', first));
+    await sim.world.clock.advance(10_000);
+    t.is(sim.nodeId, other);
+    t.deepEqual(disk?.copies(), [String(sim.written)]);
+    t.deepEqual(sim.faults, []);
+  });
+
+/** The record is as before the move, and as a cluster restore leaves it. `away`: has not reported. */
+async function restored(away: 'first' | 'second') {
+  const { sim, first } = await written(2);
+  const backup = sim.volume;
+  await drain(sim, first);
+  await writeFor(sim, 10);
+  const second = sim.nodeId;
+  const awayId = { first, second }[away];
+  await sim.world.changeNode(first, (node) => ({ ...node, spec: active }));
+  await sim.world.changeNode(awayId, (node) => ({
+    ...node,
+    description: node.description && { ...node.description, volumeReport: undefined },
+  }));
+  const search = { startedAtMs: sim.world.clock.now(), formerManagers: ['gone'] };
+  await changeVolume(sim, ({ meta }) => ({ ...(backup as Volume), meta, search }));
+  await sim.world.clock.advance(600_000);
+  return { sim, first, second, awayId };
+}
+
+for (const away of ['first', 'second'] as const)
+  test(`after a cluster restore the newest copy is adopted once the ${away} node has reported`, async (t) => {
+    const { sim, first, second, awayId } = await restored(away);
+    t.is(sim.nodeId, '');
+    const disk = sim.hosts.get(awayId);
+    if (disk !== undefined) await sim.attach(awayId, disk);
+    await writeFor(sim, 5);
+    t.is(sim.nodeId, second);
+    t.like(sim.volume?.oldCopies, [{ nodeId: first, isKept: true }]);
+    t.deepEqual(sim.faults, []);
+  });
+
+test('after a cluster restore a copy that was handed over is not used, even if no other is left', async (t) => {
+  const { sim, awayId } = await restored('second');
+  await sim.world.write((tx) => tx.remove('node', awayId));
+  await sim.world.clock.advance(600_000);
+  t.is(sim.nodeId, '');
 });
 
 for (let seed = 1; seed <= 40; seed++)

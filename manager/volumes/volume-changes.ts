@@ -1,0 +1,178 @@
+/**
+ * The record of a volume after each event that changes where its data is. Pure.
+ *
+ * An old copy is either kept until the volume is removed, or a leftover of a move. A leftover is recorded with its
+ * epoch, which no later copy on that node has, so a late or repeated deletion does no harm.
+ */
+import type { Ms } from '#lib';
+import { CopyPhase, FailedMove, VolumeCopy, VolumeMovePhase } from '#proto';
+import type { HeldCopy, Node, Volume, VolumeMove } from '#proto';
+import { heldCopy, isLeaving, isMissing } from './location.ts';
+
+/** How long the source's copy stays after a move, unless its disk is short. */
+const sourceKeptMs: Ms = 24 * 3_600_000;
+/** Added after a cluster restore, so that epochs from after the backup, on nodes that are still away, are not reused. */
+const restoreEpochGap = 1_000;
+const failedMovesMax = 16;
+
+/** Whether a copy has all files of its time. */
+export const isComplete = ({ phase }: HeldCopy): boolean => phase !== CopyPhase.RECEIVING;
+
+const isSameCopy = (a: VolumeCopy, b: Partial<VolumeCopy>): boolean =>
+  a.nodeId === b.nodeId && a.epoch === b.epoch;
+
+/** `copies` and those of `added` that have a node. */
+function withCopies(
+  copies: readonly VolumeCopy[],
+  ...added: readonly Partial<VolumeCopy>[]
+): readonly VolumeCopy[] {
+  const real = added.filter(({ nodeId = '' }) => nodeId !== '');
+  const others = copies.filter((copy) => !real.some((one) => isSameCopy(copy, one)));
+  return [...others, ...real.map((copy) => VolumeCopy.create(copy))];
+}
+
+export function withoutCopy(volume: Volume, copy: VolumeCopy): Volume {
+  return { ...volume, oldCopies: volume.oldCopies.filter((other) => !isSameCopy(other, copy)) };
+}
+
+/** The volume with other data, which is on `nodeId` with this epoch. */
+function withData(volume: Volume, nodeId: string, epoch: number): Volume {
+  // What a leftover's node had is set aside there, or is the data now.
+  const oldCopies = volume.oldCopies.filter((copy) => copy.isKept || copy.nodeId !== nodeId);
+  const settled = { move: undefined, search: undefined, failedMoves: [], isFresh: false };
+  return { ...volume, ...settled, nodeId, epoch, sinceEpoch: epoch, oldCopies };
+}
+
+/** The volume's data is given up, so every copy that may be complete is kept: one of them may be the last. */
+function keepCopies(volume: Volume): Volume {
+  const { nodeId, epoch, move, oldCopies } = volume;
+  const sources = oldCopies.map((copy) =>
+    copy.expiresAtMs === 0 ? copy : { ...copy, isKept: true, expiresAtMs: 0 },
+  );
+  const target = { nodeId: move?.nodeId ?? '', epoch: epoch + 1, isKept: isLeaving(volume) };
+  return { ...volume, oldCopies: withCopies(sources, { nodeId, epoch, isKept: true }, target) };
+}
+
+/** An epoch above that of every copy. */
+function unusedEpoch(volume: Volume, nodes: readonly Node[]): number {
+  const held = nodes.map((node) => heldCopy(volume, node)?.epoch ?? 0);
+  return Math.max(volume.epoch, ...held) + (volume.search === undefined ? 2 : restoreEpochGap);
+}
+
+/** The node creates an empty folder for the volume's next task. Without a node, that task chooses one. */
+export function startEmpty(volume: Volume, nodeId: string): Volume {
+  return { ...withData(volume, nodeId, volume.epoch + 1), isFresh: nodeId !== '' };
+}
+
+/** The data is lost, and the next task gets an empty volume. */
+export function giveUpData(volume: Volume, nodes: readonly Node[]): Volume {
+  return withData(keepCopies(volume), '', unusedEpoch(volume, nodes));
+}
+
+/** Whether an archive that is restored on the node replaces the data in use, which is what the user asks for. */
+export function isRestoredInPlace(volume: Volume, node: Node): boolean {
+  return node.id === volume.nodeId && volume.search === undefined && !isMissing(volume, node);
+}
+
+/** The volume after an archive was restored on this node. */
+export function restoredVolume(volume: Volume, node: Node, nodes: readonly Node[]): Volume {
+  const before = isRestoredInPlace(volume, node) ? volume : keepCopies(volume);
+  return withData(before, node.id, unusedEpoch(volume, nodes));
+}
+
+/** The copy that the node reports becomes the volume's data. All others that may be complete are kept. */
+export function adoptCopy(volume: Volume, nodeId: string, nodes: readonly Node[]): Volume {
+  const copies = nodes.flatMap((node) => {
+    const held = heldCopy(volume, node);
+    return held === undefined
+      ? []
+      : [{ nodeId: node.id, epoch: held.epoch, isKept: isComplete(held) }];
+  });
+  const epoch = copies.find((copy) => copy.nodeId === nodeId)?.epoch ?? volume.sinceEpoch;
+  const isSameData =
+    nodeId === volume.nodeId && epoch >= volume.sinceEpoch && epoch <= volume.epoch;
+  const known = isSameData
+    ? abandonMove(volume).oldCopies
+    : keepCopies(volume).oldCopies.filter((copy) => copy.nodeId !== nodeId);
+  const unknown = copies.filter(
+    (copy) => copy.nodeId !== nodeId && !known.some((one) => one.nodeId === copy.nodeId),
+  );
+  const oldCopies = withCopies(known, ...unknown);
+  const next = withData({ ...volume, oldCopies }, nodeId, unusedEpoch(volume, nodes));
+  return { ...next, sinceEpoch: isSameData ? volume.sinceEpoch : epoch };
+}
+
+/** The volume after its data was copied; undefined if the move has changed in the meantime. */
+export function afterCopy(
+  volume: Volume,
+  copied: VolumeMove,
+  bytes: number,
+  nowMs: Ms,
+): Volume | undefined {
+  const { move, nodeId, epoch } = volume;
+  if (move === undefined || !isSameStep(move, copied) || volume.isRemoving) return undefined;
+  if (move.phase === VolumeMovePhase.AHEAD) {
+    const copiedBytes = move.copiedBytes + bytes;
+    const phase = VolumeMovePhase.FINAL;
+    return { ...volume, move: { ...move, phase, error: '', failingSinceMs: 0, copiedBytes } };
+  }
+  const source = { nodeId, epoch, expiresAtMs: nowMs + sourceKeptMs };
+  const oldCopies = withCopies(volume.oldCopies, source);
+  return withData({ ...volume, oldCopies }, move.nodeId, epoch + 1);
+}
+
+export const isSameStep = (a: VolumeMove, b: VolumeMove): boolean =>
+  a.nodeId === b.nodeId && a.phase === b.phase && a.startedAtMs === b.startedAtMs;
+
+/** The data stays where it is. The next epoch opens it again if the last pass has closed it. */
+export function abandonMove(volume: Volume): Volume {
+  const { epoch, move } = volume;
+  const oldCopies = withCopies(volume.oldCopies, { nodeId: move?.nodeId ?? '', epoch: epoch + 1 });
+  return { ...volume, move: undefined, epoch: epoch + 1, oldCopies };
+}
+
+function withFailure(volume: Volume, failure: FailedMove): Volume {
+  const others = volume.failedMoves.filter(({ nodeId }) => nodeId !== failure.nodeId);
+  return { ...abandonMove(volume), failedMoves: [...others, failure].slice(-failedMovesMax) };
+}
+
+/** `wereStopped`: no task uses the volume now. */
+export function failMove(volume: Volume, error: string, atMs: Ms, wereStopped: boolean): Volume {
+  const nodeId = volume.move?.nodeId ?? '';
+  const before = volume.failedMoves.find((failed) => failed.nodeId === nodeId)?.stopCount ?? 0;
+  const stopCount = before + (wereStopped || isLeaving(volume) ? 1 : 0);
+  return withFailure(volume, { nodeId, error, atMs, stopCount });
+}
+
+export function cancelMove(volume: Volume, atMs: Ms): Volume {
+  return withFailure(volume, FailedMove.create({ error: 'it was cancelled', atMs }));
+}
+
+/** The node's disk is short: its copy from before a move is deleted now. */
+export function expireCopies(volume: Volume, nodeId: string, nowMs: Ms): Volume {
+  const isHeld = (copy: VolumeCopy): boolean => copy.nodeId === nodeId && copy.expiresAtMs > nowMs;
+  if (!volume.oldCopies.some(isHeld)) return volume;
+  const oldCopies = volume.oldCopies.map((copy) =>
+    isHeld(copy) ? { ...copy, expiresAtMs: nowMs } : copy,
+  );
+  return { ...volume, oldCopies };
+}
+
+/** Every copy that is known or reported is recorded for deletion. */
+export function releaseData(volume: Volume, nodes: readonly Node[]): Volume {
+  const { nodeId, move } = volume;
+  const reported = nodes
+    .filter((node) =>
+      node.description?.volumeReport?.copies.some(({ volumeId }) => volumeId === volume.id),
+    )
+    .map(({ id }) => id);
+  const ids = [
+    nodeId,
+    move?.nodeId ?? '',
+    ...volume.oldCopies.map((copy) => copy.nodeId),
+    ...reported,
+  ];
+  const epoch = unusedEpoch(volume, nodes);
+  const oldCopies = withCopies([], ...[...new Set(ids)].map((id) => ({ nodeId: id, epoch })));
+  return { ...volume, nodeId: '', move: undefined, search: undefined, oldCopies };
+}
