@@ -108,9 +108,10 @@ export async function convertFiles(
 /** Also reads the files that the project refers to. Errors carry their location in the Compose file. */
 async function convertedStack(
   cli: Cli,
-  { project, env, isLocal, projectPath, errorWithLocation }: ReadProject,
+  { project, env, isLocal, projectPath, withLocation, errorWithLocation }: ReadProject,
   deployed: DeployedStack | undefined,
 ): Promise<ConvertedStack & SupportReport> {
+  const notes = new Set<string>();
   try {
     const { warnings, idle } = checkSupport(project);
     const found = await Promise.all(
@@ -124,9 +125,11 @@ async function convertedStack(
       isLocal,
       projectPath,
       deployed,
-    });
+    }, notes);
     return { spec: converted.spec, warnings: [...warnings, ...converted.warnings], idle };
   } catch (error) {
+    // One mistake, such as a missing directory, often causes both.
+    for (const note of notes) cli.terminal.err(`tsctl: warning: ${withLocation(note)}\n`);
     throw error instanceof UsageError ? errorWithLocation(error) : error;
   }
 }

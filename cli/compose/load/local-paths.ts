@@ -1,5 +1,5 @@
 /** Makes a file's paths absolute. Paths in an included or extended file are relative to that file's folder. */
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import type { ComposeNode, ScalarNode } from '../node.ts';
 import { parsedAt } from '../problem.ts';
 import { parseVolume } from '../syntax/volumes.ts';
@@ -22,7 +22,7 @@ export function absolutePath(path: string, { folder, home, localPaths }: PathBas
   // Windows paths belong to another machine.
   if (/^(?:\/|\\|[a-zA-Z]:[\\/])/.test(path)) return path.startsWith('/') ? resolve(path) : path;
   const isUnderHome = /^~(?=\/|$)/.test(path) && home !== undefined;
-  const found = isUnderHome ? join(home, path.slice(1)) : resolve(folder, path);
+  const found = isUnderHome ? resolve(home, `.${path.slice(1)}`) : resolve(folder, path);
   if (isUnderHome) localPaths?.set(found, `~${resolve('/', `.${path.slice(1)}`)}`);
   else if (localPaths?.has(found) === false) localPaths.set(found, '');
   return found;
@@ -35,11 +35,11 @@ export function projectPath(
   localPaths: ReadonlyMap<string, string>,
 ): string {
   const written = localPaths.get(path);
-  if (written === undefined && path !== '/' && !localPaths.has(`${path}/`))
+  if (written === undefined && path !== '/')
     return `${projectPath(dirname(path), folder, localPaths).replace(/\/$/, '')}/${basename(path)}`;
   const within = relative(folder, path);
   return (
-    written || localPaths.get(`${path}/`) || (/^\.\.(?:\/|$)/.test(within) ? within : `./${within}`)
+    written || (/^\.\.(?:\/|$)/.test(within) ? within : `./${within}`)
   );
 }
 

@@ -56,6 +56,8 @@ function fitOf(context: Context, name: string, path: string): number {
   const start = name.slice(0, -9);
   const segments = ownSegments(writtenPath(context, path));
   const stem = stemOf(segments);
+  // A slash at the end of a path in the home directory was a segment.
+  if (start === startOf(context, [...segments, ''])) return stem.length;
   if (segments.length > 1) return start === startOf(context, segments) ? stem.length : -1;
   if (start.endsWith(`-${stem}`) || start === startOf(context, segments)) return stem.length;
   return start.length === startLengthMax ? 0 : -1;

@@ -186,12 +186,13 @@ function volumeBound(bind: Bind, volume: BindVolume): Bound {
 function writableBound(bind: Bind, volume: BindVolume): Bound {
   const { written, warn } = bind;
   const own = volumeBound(bind, volume);
-  if (!isSeparate(volume)) return { ...own, inner: innerOf(bind) };
   for (const [within, other] of volumesIn(bind))
     warn(
-      `${written} and ${other.written} are unrelated volumes: to see the data of ${other.written} here, mount it at ${bind.target}/${within}`,
+      isSeparate(volume)
+        ? `${written} and ${other.written} are unrelated volumes: to see the data of ${other.written} here, mount it at ${bind.target}/${within}`
+        : `${other.written} is a volume of its own, mounted at ${bind.target}/${within}: backups of the volume of ${written} do not include it`,
     );
-  return own;
+  return isSeparate(volume) ? own : { ...own, inner: innerOf(bind) };
 }
 
 function readOnlyFolder(bind: Bind, files: ReadonlyMap<string, RegularFile>): Bound {

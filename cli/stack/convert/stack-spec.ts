@@ -38,7 +38,8 @@ export const boundPaths = (
     ),
   );
 
-export function stackSpecOf(given: ComposeProject, sources: Sources): ConvertedStack {
+/** `warnings` is filled even if this throws. */
+export function stackSpecOf(given: ComposeProject, sources: Sources, warnings = new Set<string>()): ConvertedStack {
   const project = withNamedNetworks(given);
   const start: Context = {
     ...sources,
@@ -48,7 +49,7 @@ export function stackSpecOf(given: ComposeProject, sources: Sources): ConvertedS
     volumes: new Map(),
     configPaths: new Map(),
     binds: new Map(),
-    warnings: new Set(),
+    warnings,
   };
   checkGuests(project);
   const context = { ...start, binds: bindVolumesOf(start) };

@@ -106,6 +106,12 @@ test('a volume of a released version is found from any folder, also after stack 
   t.deepEqual((await convert(db, { volumes, deploy: { mode: 'global' } })).sources('db'), [first]);
 });
 
+test('a path in the home directory is the same with a slash at its end', async (t) => {
+  const name = released('/ci/app/');
+  const { sources } = await convert({ db: ['~/app/:/a', '~/app:/b'] }, { volumes: [aVolume(name)] });
+  t.deepEqual(sources('db'), [name, name]);
+});
+
 test('paths with similar names find their own volumes', async (t) => {
   const paths = ['data', 'pg-data', 'db/data'];
   const names = paths.map((path) => released(`/ci/7/${path}`));

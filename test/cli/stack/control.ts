@@ -196,3 +196,22 @@ test('a dry run prints no values from env files', async (t) => {
   t.regex(json.out, /PASSWORD/);
   t.notRegex(out + json.out, /geheim/);
 });
+
+test('an error about one missing path does not hide the warning about another', async (t) => {
+  const key = '{type: bind, source: ./key, target: /key, bind: {create_host_path: false}}';
+  const text = `services: {web: {image: a, volumes: [./ngnix.conf:/n.conf:ro, ${key}]}}`;
+  const flags = await aCheckout(t, { 'compose.yaml': text });
+  const { code, err } = await tsctl(new FakeDaemon(), ['stack', 'config', '-q', ...flags]);
+  t.is(code, 2);
+  t.regex(err, /warning: .*ngnix.conf does not exist.*\n.*key does not exist/);
+});
+
+test('chart lint runs the checks of the managers', async (t) => {
+  const [, file = ''] = await aCheckout(t, {
+    'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0',
+    'web/templates/a.yaml': 'services: {a: {image: UPPER}}',
+  });
+  const { code, out } = await tsctl(new FakeDaemon(), ['chart', 'lint', join(dirname(file), 'web')]);
+  t.is(code, 1);
+  t.regex(out, /\[ERROR\] .*a\.yaml:1:\d+: services\.a: invalid image reference/);
+});
