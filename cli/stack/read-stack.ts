@@ -119,13 +119,17 @@ async function convertedStack(
         async (path) => [path, await readLocalFile(path, cli.signal)] as const,
       ),
     );
-    const converted = stackSpecOf(project, {
-      files: new Map(found),
-      env,
-      isLocal,
-      projectPath,
-      deployed,
-    }, notes);
+    const converted = stackSpecOf(
+      project,
+      {
+        files: new Map(found),
+        env,
+        isLocal,
+        projectPath,
+        deployed,
+      },
+      notes,
+    );
     return { spec: converted.spec, warnings: [...warnings, ...converted.warnings], idle };
   } catch (error) {
     // One mistake, such as a missing directory, often causes both.

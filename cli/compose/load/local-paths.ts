@@ -38,9 +38,7 @@ export function projectPath(
   if (written === undefined && path !== '/')
     return `${projectPath(dirname(path), folder, localPaths).replace(/\/$/, '')}/${basename(path)}`;
   const within = relative(folder, path);
-  return (
-    written || (/^\.\.(?:\/|$)/.test(within) ? within : `./${within}`)
-  );
+  return written || (/^\.\.(?:\/|$)/.test(within) ? within : `./${within}`);
 }
 
 /** URLs, images and other services, which builders fetch themselves. */

@@ -39,7 +39,11 @@ export const boundPaths = (
   );
 
 /** `warnings` is filled even if this throws. */
-export function stackSpecOf(given: ComposeProject, sources: Sources, warnings = new Set<string>()): ConvertedStack {
+export function stackSpecOf(
+  given: ComposeProject,
+  sources: Sources,
+  warnings = new Set<string>(),
+): ConvertedStack {
   const project = withNamedNetworks(given);
   const start: Context = {
     ...sources,

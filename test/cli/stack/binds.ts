@@ -108,7 +108,10 @@ test('a volume of a released version is found from any folder, also after stack 
 
 test('a path in the home directory is the same with a slash at its end', async (t) => {
   const name = released('/ci/app/');
-  const { sources } = await convert({ db: ['~/app/:/a', '~/app:/b'] }, { volumes: [aVolume(name)] });
+  const { sources } = await convert(
+    { db: ['~/app/:/a', '~/app:/b'] },
+    { volumes: [aVolume(name)] },
+  );
   t.deepEqual(sources('db'), [name, name]);
 });
 
@@ -250,4 +253,11 @@ test('no volume is mounted over a part of existing data', async (t) => {
   const { sources, warnings } = await convert(nested, { volumes });
   t.deepEqual(sources('backup'), [first]);
   t.regex(warnings, /\.\/data and \.\/data\/uploads are unrelated volumes/);
+});
+
+test('an anonymous volume causes a warning, since docker compose keeps its data', async (t) => {
+  t.is(
+    (await convert({ db: ['/data'] })).warnings,
+    'services.db.volumes[0]: /data is empty in each new task: name the volume to keep its data',
+  );
 });

@@ -97,7 +97,7 @@ test('an old Swarm file is accepted, and shows no diff against itself', async (t
   const deploy = ['stack', 'deploy', '--detach', '--resolve-image', 'never', '-c', file, 'shop'];
   const first = await tsctl(daemon, deploy);
   t.is(first.code, 0, first.err);
-  t.is(first.err, '');
+  t.regex(first.err, /^tsctl: warning: shop_db: scratch-\S+ is a local volume.*\n$/);
   t.deepEqual(first.out.trimEnd().split('\n').sort(), [
     'Creating config shop_motd',
     'Creating network shop_back',
@@ -211,7 +211,17 @@ test('chart lint runs the checks of the managers', async (t) => {
     'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0',
     'web/templates/a.yaml': 'services: {a: {image: UPPER}}',
   });
-  const { code, out } = await tsctl(new FakeDaemon(), ['chart', 'lint', join(dirname(file), 'web')]);
+  const { code, out } = await tsctl(new FakeDaemon(), [
+    'chart',
+    'lint',
+    join(dirname(file), 'web'),
+  ]);
   t.is(code, 1);
   t.regex(out, /\[ERROR\] .*a\.yaml:1:\d+: services\.a: invalid image reference/);
+});
+
+test('options that are all empty mean an ordinary volume', async (t) => {
+  const text = 'volumes: {v: {driver_opts: {type: "${T:-}", o: "", device: ""}}}';
+  const flags = await aCheckout(t, { 'compose.yaml': text });
+  t.like(await tsctl(await aManager(), [...detached, ...flags]), { code: 0, err: '' });
 });

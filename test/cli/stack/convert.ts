@@ -266,13 +266,6 @@ test('files beside the Compose file become configs, and missing folders volumes'
   t.deepEqual(convert(project, files).spec, spec, 'the next deployment finds the same objects');
 });
 
-test('an anonymous volume causes a warning, since docker compose keeps its data', (t) => {
-  const volumes = [{ type: 'volume', target: '/data' }] as const;
-  t.deepEqual(convert(aProject({ db: aService({ volumes }) })).warnings, [
-    'services.db.volumes[0]: /data is empty in each new task: name the volume to keep its data',
-  ]);
-});
-
 test('empty files are templates without output, because no config can be empty', (t) => {
   const path = `${folder}/empty`;
   const project = aProject(
@@ -324,7 +317,7 @@ test('secrets have the content of files and variables, and keep their names in c
   t.throws(() => convert(missing), { message: 'secrets.pw.file: /none: no such file' });
 });
 
-test('restart "no" is a job, but not for a server', (t) => {
+test('restart "no" is a job, but not for a server; without it, exit 0 is final', (t) => {
   const job = one({ restart: 'no' });
   t.is(job.mode?.kind, 'replicatedJob');
   t.is(job.job?.backoffLimit, 0);
@@ -337,17 +330,9 @@ test('restart "no" is a job, but not for a server', (t) => {
     condition: RestartCondition.ON_FAILURE,
     attemptsMax: 3,
   });
-});
-
-test('without restart and deploy, a service is restarted unless it exits with 0', (t) => {
   t.like(one({}).task?.restart, { condition: RestartCondition.ON_FAILURE, attemptsMax: 0 });
   t.is(one({ restart: 'always' }).task?.restart, undefined);
   t.is(one({ deploy: { resources: {}, placement: {} } }).task?.restart, undefined);
-});
-
-test('options that are all empty mean an ordinary volume', (t) => {
-  const volumes = { v: { name: 'shop_v', driver_opts: { type: '', o: '', device: '' } } };
-  t.deepEqual(convert(aProject({}, { volumes })).spec.volumes[0]?.options, {});
 });
 
 test('a service that others wait on to complete is a job', (t) => {
