@@ -61,6 +61,8 @@ export class ServiceOrchestrator implements LeaderLoop {
   readonly #index = new TaskIndex();
   readonly #nodes: NodeTable;
   readonly #globals = new Set<string>();
+  /** Services with an update in progress: the start timeout of their tasks runs from the state STARTING. */
+  readonly #updating = new Set<string>();
   readonly #rechecks = new DelayQueue();
   readonly #dirtyServices = new Set<string>();
   /** Slot keys by service id. */
@@ -109,6 +111,8 @@ export class ServiceOrchestrator implements LeaderLoop {
 
   #noteService(service: Service): void {
     if (isGlobal(service)) this.#globals.add(service.id);
+    if (isUpdating(service)) this.#updating.add(service.id);
+    else this.#updating.delete(service.id);
     this.#dirtyServices.add(service.id);
   }
 
@@ -160,6 +164,7 @@ export class ServiceOrchestrator implements LeaderLoop {
       case 'service':
         if (event.kind === 'remove') {
           this.#globals.delete(event.object.id);
+          this.#updating.delete(event.object.id);
           this.#budgetWaits.delete(event.object.id);
         }
         if (event.kind !== 'remove') this.#noteService(event.object);
@@ -192,11 +197,12 @@ export class ServiceOrchestrator implements LeaderLoop {
       if (task.desiredState < TaskState.REMOVE) this.#dirtyServices.add(task.serviceId);
       return;
     }
+    const watchedFrom = this.#updating.has(task.serviceId) ? TaskState.STARTING : TaskState.RUNNING;
     const isOfInterest =
       kind === 'create'
         ? task.desiredState === TaskState.READY
         : task.desiredState !== old?.desiredState ||
-          (stateOf(task) !== old?.status?.state && stateOf(task) >= TaskState.RUNNING) ||
+          (stateOf(task) !== old?.status?.state && stateOf(task) >= watchedFrom) ||
           (task.desiredState === TaskState.READY && isPreparationOver(task)) ||
           isRunning(task) !== (old !== undefined && isRunning(old));
     if (!isOfInterest) return;

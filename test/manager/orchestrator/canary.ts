@@ -240,6 +240,7 @@ for (const [name, order] of Object.entries(UpdateOrder)) {
       const isPause = action === FailureAction.PAUSE;
       await untilState(world, isPause ? UpdateState.PAUSED : UpdateState.ROLLBACK_COMPLETED);
       t.true(world.clock.now() - sinceMs >= 90_000);
+      if (isPause) t.true(world.clock.now() - sinceMs < 91_000);
       const isKept = order === UpdateOrder.START_FIRST || !isPause;
       t.is(counts(world), `v1 ${isKept ? 3 : 2}`);
       if (isPause) t.regex(statusOf(world)?.message ?? '', /did not start in time/);
