@@ -32,6 +32,7 @@ def patch(data):
     path = file(); before = os.stat(path)
     with open(path, 'r+b') as f: f.seek(max(0, before.st_size - len(data))); f.write(data)
     os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+def patch_end(): patch(r.randbytes(100))
 def exchange(a, b): libc.renameat2(-100, a.encode(), -100, b.encode(), 2)
 def swap(): pick = r.choice([file, folder, either]); exchange(pick(), pick())
 def swap_for_a_while(): pair = folder(), folder(); exchange(*pair); undo.append(lambda: inside(*pair) and exchange(*pair))
@@ -56,7 +57,7 @@ def acl():
     os.setxattr(either(), 'system.posix_acl_access', struct.pack('<I', 2) + b''.join(struct.pack('<HHI', *x) for x in rules))
 changes = [
     create, create, swap, swap_for_a_while, leave_for_a_while, separate, open_map, write_map, write_map, acl,
-    lambda: patch(r.randbytes(100)), lambda: patch(bytes(5000)),
+    patch_end, lambda: patch(bytes(5000)),
     lambda: os.mkdir(name()), lambda: os.rename(either(), name()), lambda: os.unlink(file()),
     lambda: r.random() < 0.3 and shutil.rmtree(folder()), lambda: os.truncate(file(), r.choice([0, 100, 8192, 300000])),
     lambda: os.link(file(), name()), lambda: os.link(file(), name()), lambda: os.symlink(outside, name()),
@@ -64,12 +65,15 @@ changes = [
     lambda: os.chown(either(), r.randrange(3), r.randrange(3)),
     lambda: os.setxattr(either(), 'user.note', r.randbytes(r.choice([4, 100]))), lambda: os.removexattr(either(), 'user.note'),
 ]
+# With all kinds of changes at once, every folder is soon in doubt and compared in full, which hides mistakes.
+if r.random() < 0.8: changes = r.sample(changes, 5) + [r.choice([write_map, separate, swap_for_a_while, patch_end])]
 def change():
     try: (undo.pop() if undo and r.random() < 0.5 else r.choice(changes))()
     except (OSError, IndexError, ValueError): pass
 for path in ['x', 'y', 'x/x', 'x/y', 'y/x', 'y/y']:
     os.mkdir(path)
     for one in 'abc': create(os.path.join(path, one))
+for one in 'def': os.link(file(), name(one))
 for _ in range(3):
     try: open_map()
     except ValueError: pass

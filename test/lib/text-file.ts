@@ -132,7 +132,7 @@ test('waiting for standard input can be aborted', async (t) => {
 
 test('folders are made with their parents, and one that cannot be made fails', async (t) => {
   for (const make of [makeFolders, makeFoldersSync]) {
-    const made = async (path: string): Promise<void> => await make(path, 0o700);
+    const made = (path: string): Promise<void> => Promise.resolve().then(() => make(path, 0o700));
     const path = join(folder, make.name, 'a/b');
     await Promise.all([made(path), made(path)]);
     t.is(statSync(path).mode & 0o777, 0o700);

@@ -56,7 +56,7 @@ for (const seed of seeds) {
     };
     for (let pass = 0; pass <= seed % 3; pass++) {
       await copy(from, to, 1, VolumeSendMode.AHEAD, tap);
-      await writer.change(3);
+      await writer.change(8);
       await setTimeout(2 * settleMs);
     }
     await writer.stop();

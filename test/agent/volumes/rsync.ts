@@ -82,7 +82,7 @@ test('a move keeps files of every kind, and its last pass reads and sends only w
   t.is(sh(target, 'du -k sparse'), '0\tsparse\n');
 });
 
-test('a file that now ends in zeros arrives, next to one with holes', async (t) => {
+test('long: a file that now ends in zeros arrives, next to one with holes', async (t) => {
   const { from, to, source } = await hostsWith('head -c 100000 /dev/urandom >rows');
   await copy(from, to, 1, AHEAD);
   sh(source, 'truncate -s 50000 rows; truncate -s 100000 rows');
@@ -92,14 +92,17 @@ test('a file that now ends in zeros arrives, next to one with holes', async (t) 
 
 test('folders that change places during a pass, and back, arrive with their own files', async (t) => {
   const { from, to, source } = await hostsWith(
-    'mkdir one two away; echo 1 >one/rows; echo 2 >two/rows; echo 3 >away/rows; touch -d 2001-02-03 */rows',
+    'mkdir one two away; echo 1st >one/rows; echo 2nd >two/rows; echo 3rd >away/rows; touch -d 2001-02-03 */rows',
   );
   const swap = 'mv one x; mv two one; mv x two';
-  await copy(from, to, 1, AHEAD, afterListing('away', source, `${swap}; mv away gone`));
-  t.true(existsSync(join(source, 'gone')));
-  sh(source, `${swap}; mv gone away`);
+  const leave = afterListing('away', source, `${swap}; mv away gone`);
+  await copy(from, to, 1, AHEAD, (message, side) => {
+    // The last file has been read, from the wrong folder. Afterwards only change times tell of it.
+    if (Buffer.from(message).includes('1st\n')) sh(source, `${swap}; mv gone away`);
+    return leave(message, side);
+  });
   await copy(from, to, 1, FINAL);
-  t.is(sh(await open(to, 2), 'cat one/rows two/rows away/rows'), '1\n2\n3\n');
+  t.is(sh(await open(to, 2), 'cat one/rows two/rows away/rows'), '1st\n2nd\n3rd\n');
 });
 
 test('a file that vanishes fails only the last pass, and the next one repairs the copy', async (t) => {
