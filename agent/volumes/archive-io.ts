@@ -68,7 +68,7 @@ async function copyLocally(
   signal: AbortSignal,
 ): Promise<void> {
   const over = new AbortController();
-  const replies = new PassThrough();
+  const replies = new PassThrough({ objectMode: true });
   const messages = sender.pass(isFinal, replies, AbortSignal.any([signal, over.signal]));
   const reply = (message: Uint8Array): Promise<void> =>
     new Promise((resolve) => replies.write(message, () => resolve()));

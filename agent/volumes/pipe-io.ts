@@ -48,13 +48,15 @@ function start(
   // `feedTo` sees it too; without a listener it would crash this process.
   child.stdin.on('error', () => undefined);
   const lines: string[] = [];
-  const harmless: string[] = [];
+  let harmless: string[] = [];
   let fullLine: string | undefined;
   let rest = '';
   const note = (line: string): void => {
     if (fullDisk.test(line)) fullLine ??= line;
-    const list = tolerated?.isHarmless(line) === true ? harmless : lines;
-    if (line !== '' && list.length < errorLinesMax) list.push(line);
+    if (line === '') return;
+    // Of harmless lines the last ones tell why the script failed nevertheless.
+    if (tolerated?.isHarmless(line) === true) harmless = [...harmless, line].slice(-errorLinesMax);
+    else if (lines.length < errorLinesMax) lines.push(line);
   };
   child.stderr.on('data', (part: Buffer) => {
     const parts = `${rest}${part.toString()}`.split('\n');
@@ -90,7 +92,7 @@ const failed = (what: string, why: string, code: ErrorCode = 'RUNTIME_ERROR'): C
 
 /**
  * What the script prints. Throws after the output if it failed, or if `input` did. `input` is read to its end, also
- * after the script has exited.
+ * after the script has exited; an empty chunk closes the script's input.
  */
 export async function* outputOf(
   what: string,
@@ -104,7 +106,8 @@ export async function* outputOf(
   const { child, done } = start(what, script, args, either, options);
   const pump = async (): Promise<void> => {
     for await (const chunk of options.input ?? [])
-      await new Promise((resolve) => child.stdin?.write(chunk, resolve));
+      if (chunk.length === 0) child.stdin?.end();
+      else await new Promise((resolve) => child.stdin?.write(chunk, resolve));
     child.stdin?.end();
   };
   pump().catch((error: unknown) => cutOff.abort(error));

@@ -3,7 +3,7 @@
  *
  *   ./PATH\0...   the files to compare by content (`survey.ts`), in any number of messages
  *   {...}         the `Summary`
- *   the rest      rsync's protocol, which the receiver answers
+ *   the rest      rsync's protocol, which the receiver answers, at last with an empty message
  *
  * The receiver gives the listed files a wrong time, so that rsync compares them in this pass or, if it fails, in a later
  * one. rsync then compares the whole tree with the receiver's. Each side chooses the options of its own rsync.
@@ -44,9 +44,15 @@ const whileMarking: ScriptOptions = {
   tolerated: { codes: [123], isHarmless: (line) => gone.test(line) },
 };
 /** Files in use cause all kinds of errors. Those of the disk would also fail the last pass: EIO, EROFS, ENOTSUP. */
-const whileInUse: ScriptOptions = {
-  tolerated: { codes: [23, 24], isHarmless: (line) => !/ \((?:5|30|95)\)$/.test(line) },
-};
+const whileInUse = (...codes: readonly number[]): ScriptOptions => ({
+  tolerated: { codes, isHarmless: (line) => !/ \((?:5|30|95)\)$/.test(line) },
+});
+/**
+ * 23, 24: some files were not copied. 2: a protocol error, with which rsync ends its run if names of a file with hard
+ * links have vanished; what it has left out is still missing or marked. 12: the sender's rsync has exited.
+ */
+const whileSending = whileInUse(2, 23, 24);
+const whileReceiving = whileInUse(2, 12, 23, 24);
 
 /** Undefined if rsync is not installed. */
 export async function rsyncVersion(): Promise<string | undefined> {
@@ -101,7 +107,7 @@ export class RsyncSender {
     const { diskBytes, comparedBytes, hasHoles } = survey;
     yield Buffer.from(JSON.stringify({ diskBytes, comparedBytes, hasHoles } satisfies Summary));
     const args = [this.#folder, ...senderCommand(hasHoles)];
-    const options = { ...(isFinal ? {} : whileInUse), input: replies };
+    const options = { ...(isFinal ? {} : whileSending), input: replies };
     yield* outputOf(what, confinedScript('ro'), args, signal, options);
     if (isFinal || memoryFileSystems.has((await statfs(this.#folder)).type)) return;
     const folders = await Array.fromAsync(this.#list(['-type', 'd'], false, signal));
@@ -219,7 +225,7 @@ export async function receivePass(
     const readMs = summary.comparedBytes / slowDiskBytesPerMs;
     timer = setTimeout(stalled, Math.min(stallMs + readMs, timerMsMax));
     const args = [folder, ...toErrorOutput, ...(await receiverCommand(summary.hasHoles))];
-    const options = { ...(isFinal ? {} : whileInUse), input: input() };
+    const options = { ...(isFinal ? {} : whileReceiving), input: input() };
     const copy = async (): Promise<void> => {
       for await (const bytes of outputOf(what, confinedScript('rw'), args, signal, options)) {
         // If the link has failed, the sender's messages tell why.
@@ -228,6 +234,7 @@ export async function receivePass(
       }
     };
     await writingTo(folder, copy, summary.diskBytes);
+    await ending.orEnd(reply(new Uint8Array(0))).catch(() => undefined);
     // The sender ends the stream only if it has succeeded too.
     await ending.orEnd(ended.promise);
     signal.throwIfAborted();

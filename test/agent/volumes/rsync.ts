@@ -108,11 +108,11 @@ test('folders that change places during a pass, and back, arrive with their own 
 test('a file that vanishes fails only the last pass, and the next one repairs the copy', async (t) => {
   const folder = newFolder();
   const { from, to, source } = await hostsWith(
-    'echo x >job1; echo x >kept',
+    'echo x >job1; echo x >kept; echo x >linked1; for at in 2 3 4 5; do ln linked1 linked$at; done',
     newHost(),
     newHost(folder),
   );
-  await copy(from, to, 1, AHEAD, afterListing('job1', source, 'mv job1 job2'));
+  await copy(from, to, 1, AHEAD, afterListing('job1', source, 'mv job1 job2; rm linked[2-5]'));
   await t.throwsAsync(copy(from, to, 1, FINAL, afterListing('job2', source, 'rm job2')), {
     message: /vanished.*job2/,
   });
