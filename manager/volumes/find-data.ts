@@ -29,6 +29,16 @@ export function copiesOf(volume: Volume, nodes: readonly Node[]): readonly Found
     .toSorted((a, b) => b.epoch - a.epoch || b.phase - a.phase);
 }
 
+/** By volume id, the copy with the highest epoch that tasks have used. */
+export function lastUsedCopies(nodes: readonly Node[]): ReadonlyMap<string, FoundCopy> {
+  const found = new Map<string, FoundCopy>();
+  for (const node of nodes)
+    for (const copy of node.description?.volumeReport?.copies ?? [])
+      if (copy.phase === CopyPhase.OPEN && copy.epoch > (found.get(copy.volumeId)?.epoch ?? 0))
+        found.set(copy.volumeId, { ...copy, node });
+  return found;
+}
+
 /** Whether the copy is the data that the record describes, on whatever node it is now. */
 function isRecorded(volume: Volume, { node, epoch, phase }: FoundCopy): boolean {
   if (volume.nodeId === '' || epoch > volume.epoch) return false;

@@ -11,6 +11,7 @@ import type { Ms } from '#lib';
 import { Availability, NodeState, PressureKind, VolumeMove, VolumeMovePhase } from '#proto';
 import type { FailedMove, Node, Volume, VolumeCopy } from '#proto';
 import { findSuccessor, searchData } from './find-data.ts';
+import type { FoundCopy } from './find-data.ts';
 import { endangersKept, isLeaving, isMissing, isMountedAnywhere, isPresent } from './location.ts';
 import {
   abandonMove,
@@ -40,7 +41,9 @@ const failureShownMs: Ms = 600_000;
 export interface VolumeFacts {
   readonly nowMs: Ms;
   node(id: string): Node | undefined;
-  nodes(): readonly Node[];
+  readonly nodes: readonly Node[];
+  /** According to the reports of the nodes. */
+  readonly lastUsed: FoundCopy | undefined;
   /** Tasks on its node that use the volume and have not stopped. */
   readonly userCount: number;
   /** Some tasks are waiting for the volume and cannot run on its node. */
@@ -76,6 +79,9 @@ const isGone = (node: Node | undefined): boolean =>
 export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
   if (volume.isRemoving) return planRemoval(volume, facts);
   if (volume.search !== undefined) return planSearch(volume, volume.search.startedAtMs, facts);
+  // The state has lost changes, as with --force-new-cluster on a manager that was behind.
+  if (facts.lastUsed !== undefined && facts.lastUsed.epoch > volume.epoch)
+    return write(adoptCopy(volume, facts.lastUsed.node.id, facts.nodes));
   const gone = volume.oldCopies.find(({ nodeId }) => facts.node(nodeId) === undefined);
   if (gone !== undefined) return write(withoutCopy(volume, gone));
   if (isMountedAnywhere(volume) || volume.nodeId === '') return none;
@@ -107,7 +113,7 @@ function removeLeftover(volume: Volume, copy: VolumeCopy, facts: VolumeFacts): V
 function planRemoval(volume: Volume, facts: VolumeFacts): VolumeStep {
   const { nodeId, move, search, oldCopies } = volume;
   if (nodeId !== '' || move !== undefined || search !== undefined)
-    return write(releaseData(volume, facts.nodes()));
+    return write(releaseData(volume, facts.nodes));
   const left = oldCopies.filter((copy) => facts.node(copy.nodeId) !== undefined);
   if (left.length === 0) return { kind: 'delete' };
   const next = left.find((copy) => isReady(facts.node(copy.nodeId)));
@@ -116,7 +122,7 @@ function planRemoval(volume: Volume, facts: VolumeFacts): VolumeStep {
 
 /** After a cluster restore. A service that accepts an empty volume does not wait for ever. */
 function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): VolumeStep {
-  const nodes = facts.nodes();
+  const { nodes } = facts;
   const { newest, isCertain } = searchData(volume, nodes);
   const isOver = facts.emptyAcceptedAtMs < Infinity && facts.nowMs >= startedAtMs + searchDelayMs;
   if (newest !== undefined)
@@ -127,7 +133,7 @@ function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): Volume
 
 /** The volume waits for its node, unless a service prefers to start empty. */
 function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts): VolumeStep {
-  const nodes = facts.nodes();
+  const { nodes } = facts;
   const successor = findSuccessor(volume, source, nodes);
   if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes));
   const emptyAtMs = source === undefined ? 0 : (source.status?.changedAtMs ?? 0) + lossDelayMs;
@@ -139,7 +145,7 @@ function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts):
 function planMissing(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {
   const changedAtMs = Math.max(volume.meta?.updatedAtMs ?? 0, source.status?.changedAtMs ?? 0);
   const emptyAtMs = Math.max(facts.emptyAcceptedAtMs, changedAtMs) + lossDelayMs;
-  return facts.nowMs < emptyAtMs ? none : write(giveUpData(volume, facts.nodes()));
+  return facts.nowMs < emptyAtMs ? none : write(giveUpData(volume, facts.nodes));
 }
 
 function planMove(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {

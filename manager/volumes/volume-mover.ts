@@ -13,7 +13,7 @@ import {
   clusterVolumesOf,
   needsAnotherPass,
 } from '#proto';
-import type { Node, Task, Volume, VolumeCopy } from '#proto';
+import type { Task, Volume, VolumeCopy } from '#proto';
 import { rank } from '#scheduler';
 import { ClusterSnapshot } from '../insight/explain/index.ts';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
@@ -23,8 +23,9 @@ import type { Commit, ReadTransaction, StoreEvent, Subscription } from '../store
 import { acceptsEmptyVolume } from '../tasks/service-config.ts';
 import { changedAtMs, stateOf } from '../tasks/task-state.ts';
 import { nextUserOf } from './claims.ts';
+import { lastUsedCopies } from './find-data.ts';
 import { afterFailure, lossDelayMs, planVolume } from './plan-volume.ts';
-import type { VolumeStep } from './plan-volume.ts';
+import type { VolumeFacts, VolumeStep } from './plan-volume.ts';
 import type { VolumeTransfers } from './transfers.ts';
 import { afterCopy, expireCopies, isSameStep, withoutCopy } from './volume-changes.ts';
 import {
@@ -143,13 +144,14 @@ export class VolumeMover implements LeaderLoop {
     const startedAt = clock.monotonic();
     const image = store.readSnapshot();
     const byName = this.#waitingByVolume(image);
-    let nodes: readonly Node[] | undefined;
-    const allNodes = (): readonly Node[] => (nodes ??= [...image.list('node')]);
+    const nodes = image.count('volume') === 0 ? [] : [...image.list('node')];
+    const lastUsed = lastUsedCopies(nodes);
     for (const volume of image.list('volume')) {
       const waiting = byName.get((volume.spec?.name ?? '').toLowerCase()) ?? [];
       const tasks = { waiting, users: usersOf(image, volume) };
       this.#loop.triggerAt(recheckAtMs(image, volume, tasks, clock.now()));
-      const step = await this.#plan(image, volume, tasks, allNodes, signal);
+      const reported = { nodes, lastUsed: lastUsed.get(volume.id) };
+      const step = await this.#plan(image, volume, tasks, reported, signal);
       await this.#take(volume, step);
     }
     return clock.monotonic() - startedAt;
@@ -177,7 +179,7 @@ export class VolumeMover implements LeaderLoop {
     image: ReadTransaction,
     volume: Volume,
     { waiting, users }: VolumeTasks,
-    nodes: () => readonly Node[],
+    reported: Pick<VolumeFacts, 'nodes' | 'lastUsed'>,
     signal: AbortSignal,
   ): Promise<VolumeStep> {
     const { clock } = this.#options;
@@ -190,7 +192,7 @@ export class VolumeMover implements LeaderLoop {
     const facts = {
       nowMs: clock.now(),
       node: (id: string) => image.get('node', id),
-      nodes,
+      ...reported,
       userCount: users.length,
       isNeededElsewhere: waiting.some((one) => needsOtherNode(image, one, volume, node)),
       emptyAcceptedAtMs: Math.min(...accepting.map(changedAtMs)),

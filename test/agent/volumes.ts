@@ -80,6 +80,26 @@ test('storage that the host has mounted is unmounted after its last task, even i
   t.is(mounted.size, 0, 'the only task could not be attached');
 });
 
+test('the first task creates a cluster volume even if it is rejected, and later ones wait for missing data', async (t) => {
+  const world = new AgentWorld();
+  await world.begin();
+  const user = (id: string, isNew: boolean, isPrivileged = false): Task => {
+    const mounts = [Mount.create({ kind: MountKind.CLUSTER, source: 'db', target: '/data' })];
+    const containers = [ContainerSpec.create({ image: 'web:1', mounts, isPrivileged })];
+    const volumes = [TaskVolume.create({ name: 'db', volumeId: 'v1', epoch: 1, isNew })];
+    return assigned(id, { spec: TaskSpec.create({ containers }), volumes });
+  };
+  world.manager.assign([user('a', true, true)]);
+  await world.reaches('a', REJECTED);
+  const putBack = world.files.clusterVolumes.hide('v1');
+  world.manager.assign([user('b', false)]);
+  await world.clock.advance(120_000);
+  t.like(world.manager.statuses.get('b'), { state: TaskState.PREPARING });
+  t.regex(world.manager.statuses.get('b')?.error ?? '', /^its data is missing on this node/);
+  putBack();
+  await world.reaches('b', RUNNING);
+});
+
 const writer = (id: string, source: string): Task => {
   const mounts = [Mount.create({ kind: MountKind.VOLUME, source, target: '/data' })];
   const main = ContainerSpec.create({ image: 'web:1', mounts, env: ['SIM_STOP_AFTER_MS=5000'] });

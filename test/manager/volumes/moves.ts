@@ -8,6 +8,8 @@ import {
   NodeState,
   PressureKind,
   TaskSpec,
+  TaskState,
+  TaskStatus,
   VolumeLossAction,
   VolumeSendMode,
 } from '#proto';
@@ -369,6 +371,53 @@ test('after a cluster restore a copy that was handed over is not used, even if n
   await sim.world.write((tx) => tx.remove('node', awayId));
   await sim.world.clock.advance(600_000);
   t.is(sim.nodeId, '');
+});
+
+test('a state that has lost a move follows the data, instead of falling back to the source', async (t) => {
+  const { sim, first } = await written(2);
+  await drain(sim, first);
+  await sim.world.clock.until(() => sim.nodeId === '', 10_000, 'the task is stopped');
+  const behind = sim.volume as Volume;
+  await writeFor(sim, 10);
+  const second = sim.nodeId;
+  await changeVolume(sim, ({ meta }) => ({ ...behind, meta }));
+  await writeFor(sim, 40);
+  t.is(sim.nodeId, second);
+  t.deepEqual(sim.faults, []);
+});
+
+test('a new volume is created by a later task if the first one failed before it opened it', async (t) => {
+  const sim = new VolumeWorld(8);
+  const { store, agents } = sim.world;
+  agents.prepareMs = 1_000;
+  const rejected: string[] = [];
+  store.watch(({ events }) => {
+    for (const event of events) {
+      if (event.table !== 'task' || event.object.nodeId === '' || rejected.length > 0) continue;
+      rejected.push(event.object.id);
+      const status = TaskStatus.create({ state: TaskState.REJECTED });
+      void store.update((tx) => tx.update('task', { ...event.object, status }));
+    }
+  });
+  await sim.start(2);
+  await writeFor(sim, 1);
+  t.like(sim.world.tasks('db').filter(({ id }) => rejected.includes(id)), [{ status: { state: TaskState.REJECTED } }]);
+  t.like(sim.volume, { isFresh: false });
+  t.deepEqual(sim.faults, []);
+});
+
+test('with --on-volume-loss empty a missing folder is given up after a minute', async (t) => {
+  const { sim, first, id } = await written(2, { volumeLoss: VolumeLossAction.EMPTY });
+  const { epoch = 0 } = sim.volume ?? {};
+  sim.world.agents.prepareMs = 100_000;
+  sim.hosts.get(first)?.hide(id);
+  await sim.world.endTask(sim.world.running('db')[0]?.id ?? '', TaskState.FAILED);
+  await sim.world.clock.advance(55_000);
+  t.is(sim.volume?.epoch, epoch);
+  sim.world.agents.prepareMs = 5;
+  await sim.world.clock.advance(20_000);
+  t.is(sim.hosts.get(sim.nodeId)?.read(id), '');
+  t.deepEqual(sim.faults, []);
 });
 
 for (let seed = 1; seed <= 40; seed++)
