@@ -60,7 +60,11 @@ export async function writeState(path: string, state: VolumeState): Promise<void
   await rename(temporary, join(path, 'state.json'));
   for (const name of [path, dirname(path)]) {
     const folder = await open(name, 'r');
-    await folder.sync().finally(() => folder.close());
+    try {
+      await folder.sync();
+    } finally {
+      await folder.close();
+    }
   }
 }
 

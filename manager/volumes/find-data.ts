@@ -8,7 +8,7 @@ export interface FoundCopy extends HeldCopy {
   readonly node: Node;
 }
 
-export interface SearchResult {
+interface SearchResult {
   /** The newest complete copy, if it is at least as new as the record. */
   readonly newest: FoundCopy | undefined;
   /** Nodes of the cluster that have not reported their copies. */

@@ -225,7 +225,7 @@ function begin(volume: Volume, facts: VolumeFacts): VolumeStep {
   return write({ ...volume, move, isFresh: false });
 }
 
-export interface FailedAttempt {
+interface FailedAttempt {
   readonly error: string;
   /** Another attempt would fail too, e.g. on a full disk. */
   readonly isLasting: boolean;

@@ -317,7 +317,7 @@ for (const [hostname, isFound] of [
 ] as const)
   test(`the data of a node that is down is ${isFound ? '' : 'not '}taken from a new node with ${hostname} host name`, async (t) => {
     const { sim, first } = await written(2);
-    const [[other = ''] = []] = [...sim.hosts].filter(([id]) => id !== first);
+    const other = first === 'n1' ? 'n2' : 'n1';
     const disk = sim.hosts.get(first);
     await sim.world.loseNode(first);
     if (isFound)
@@ -401,7 +401,10 @@ test('a new volume is created by a later task if the first one failed before it 
   });
   await sim.start(2);
   await writeFor(sim, 1);
-  t.like(sim.world.tasks('db').filter(({ id }) => rejected.includes(id)), [{ status: { state: TaskState.REJECTED } }]);
+  t.like(
+    sim.world.tasks('db').filter(({ id }) => rejected.includes(id)),
+    [{ status: { state: TaskState.REJECTED } }],
+  );
   t.like(sim.volume, { isFresh: false });
   t.deepEqual(sim.faults, []);
 });
