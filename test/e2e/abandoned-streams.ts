@@ -31,7 +31,8 @@ const metric = async (host: string, name: string): Promise<number | undefined> =
 
 /** Files and pipes of tasks that the daemon has open. */
 async function openFiles(host: string): Promise<readonly string[]> {
-  const list = 'ls -l /proc/$(cat /run/lab/tesserad.pid)/fd 2>/dev/null; test -d /proc/$(cat /run/lab/tesserad.pid)';
+  const list =
+    'ls -l /proc/$(cat /run/lab/tesserad.pid)/fd 2>/dev/null; test -d /proc/$(cat /run/lab/tesserad.pid)';
   const lines = (await lab.exec(host, ['sh', '-c', list])).split('\n');
   return lines.filter((line) => /\.(out|err)$|\/data|\/exec\/|-> \/$|large/.test(line));
 }
@@ -60,9 +61,13 @@ test.serial('every stream is closed when its client leaves early', async (t) => 
     t.not((await lab.shell(`${cut} | ${tsctl} ${writer}`)).code, 0, writer);
   // A handle is either still open, or the garbage collector has closed it and it was counted.
   let open: readonly string[] = [];
-  await poll('no files are open', async () => (open = await openFiles('host2')).length <= before.length, {
-    describe: () => open.join('\n'),
-  });
+  await poll(
+    'no files are open',
+    async () => (open = await openFiles('host2')).length <= before.length,
+    {
+      describe: () => open.join('\n'),
+    },
+  );
   for (const host of lab.hosts) t.is(await metric(host, 'tessera_leaked_file_handles_total'), 0);
   t.deepEqual(pids(), pidsBefore);
 });

@@ -92,7 +92,13 @@ function tryOut(value: unknown): void {
   }
 }
 
-for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);
+/** Also removes the daemon's own handlers, which would exit. */
+function ignoreErrors(): void {
+  for (const event of ['uncaughtException', 'unhandledRejection'])
+    process.removeAllListeners(event).on(event, () => undefined);
+}
+
+ignoreErrors();
 
 const sources = globSync('{lib,proto,scheduler,manager,agent,daemon}/**/*.ts', { cwd: project });
 for (const source of sources) {
@@ -100,6 +106,7 @@ for (const source of sources) {
   if (source.endsWith('/main.ts') || !readFileSync(path, 'utf8').includes('tessera_')) continue;
   const module = (await import(path)) as Readonly<Record<string, unknown>>;
   Object.values(module).forEach(tryOut);
+  ignoreErrors();
 }
 
 /** Process metrics, created by a library. */
