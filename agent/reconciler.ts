@@ -23,7 +23,7 @@ import type { ContainerState, Runtime } from './runtime/port.ts';
 import type { Savable, StateSaver } from './host/state-saver.ts';
 import { heldBy, takeResources } from './task/generic-resources.ts';
 import type { GenericResources, HeldResources } from './task/generic-resources.ts';
-import { isOverdue, reportedStatus } from './task/local-restart.ts';
+import { isOverdue, reportedStatus, supersedes } from './task/local-restart.ts';
 import { TaskLease } from './task/task-lease.ts';
 import type { TaskGuard } from './runtime/task-guard.ts';
 import { isRunning } from './task/port-steps.ts';
@@ -323,6 +323,7 @@ export class Reconciler {
         this.#tasks
           .values()
           .some(({ view }) => view.task.serviceId === serviceId && isOverdue(view)),
+      isSuperseded: (task) => this.#tasks.values().some(({ view }) => supersedes(view.task, task)),
       restarted: () => restarts.inc(),
       runtime,
       networks,

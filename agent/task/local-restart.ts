@@ -14,6 +14,7 @@ import { containersOf, isFinal } from './task-spec.ts';
 const endsMax = 64;
 /** Maximum length of a reason, in characters: managers limit the size of a status. */
 const reasonLengthMax = 200;
+const writerPauseMs: Ms = 1_000;
 
 /** For a finished task that holds nothing on the host; undefined = it stays as it is. */
 export function restartStep(view: TaskView, nowMs: Ms): Step | undefined {
@@ -21,7 +22,7 @@ export function restartStep(view: TaskView, nowMs: Ms): Step | undefined {
   // Jobs are left to the managers: a job whose exit status was lost may have completed.
   if (view.aloneAtMs === Infinity || task.desiredState !== TaskState.RUNNING) return undefined;
   const config = restartConfigOf(task.spec);
-  if (!isRestarted(view, config)) return undefined;
+  if (!isRestarted(view, config) || view.isSuperseded) return undefined;
   if (nowMs < view.aloneAtMs) return { kind: 'wait', untilMs: view.aloneAtMs };
   const obstacle = obstacleOf(task);
   if (obstacle !== undefined) {
@@ -31,6 +32,7 @@ export function restartStep(view: TaskView, nowMs: Ms): Step | undefined {
   const streak = streakOf(view, config);
   const dueAtMs = view.endedAtMs + fullDelayMs(config, streak);
   if (nowMs < dueAtMs) return { kind: 'wait', untilMs: dueAtMs };
+  if (view.busyMount !== '') return { kind: 'wait', untilMs: nowMs + writerPauseMs };
   return { kind: 'restart', status: restartedStatus(status, streak) };
 }
 
@@ -82,6 +84,13 @@ function restartedStatus(ended: TaskStatus, streak: number): TaskStatus {
     }),
   });
 }
+
+/** A new task is saved before the desired state of the one that it replaces, which may therefore be lost in a crash. */
+export const supersedes = (other: Task, task: Task): boolean =>
+  other.serviceId === task.serviceId &&
+  other.slot === task.slot &&
+  other.desiredState === TaskState.RUNNING &&
+  (other.meta?.createdAtMs ?? 0) > (task.meta?.createdAtMs ?? 0);
 
 /** For the managers a state never goes down: a task that has been RUNNING stays so while it starts again. */
 export function reportedStatus(status: TaskStatus): TaskStatus {

@@ -31,6 +31,7 @@ export interface TaskHost extends HealthHost {
   isReported(taskId: string): boolean;
   /** See `TaskView`. */
   aloneAtMs(): Ms;
+  isSuperseded(task: Task): boolean;
   /** A task of this service still runs here, although the managers consider it finished. */
   hasOverdueTask(serviceId: string): boolean;
   /** The node has restarted a task itself. */

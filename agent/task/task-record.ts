@@ -80,6 +80,8 @@ export interface TaskView {
   readonly ranMs: number;
   /** Another task of its service still runs here, although the managers consider it finished. */
   readonly hasOverduePeer: boolean;
+  /** This node is to run a newer task of the same slot. */
+  readonly isSuperseded: boolean;
   /** See `TaskHost.busyMountOf`. */
   readonly busyMount: string;
   /** The latest port check. */
@@ -97,6 +99,7 @@ type NetworkFacts = Pick<
   | 'lease'
   | 'aloneAtMs'
   | 'hasOverdueTask'
+  | 'isSuperseded'
   | 'busyMountOf'
 >;
 
@@ -179,6 +182,10 @@ export class TaskRecord implements TaskView {
 
   get aloneAtMs(): number {
     return this.#host.aloneAtMs();
+  }
+
+  get isSuperseded(): boolean {
+    return this.#host.isSuperseded(this.task);
   }
 
   get hasOverduePeer(): boolean {

@@ -80,6 +80,7 @@ export function viewOf(known: Known): TaskView {
     endedAtMs: 0,
     ranMs: 0,
     hasOverduePeer: false,
+    isSuperseded: false,
     busyMount: '',
     signalledAtMs: new Map(),
     killedAtMs: new Map(),

@@ -122,6 +122,7 @@ class WorkWorld {
         isRouted: () => false,
         aloneAtMs: () => Infinity,
         hasOverdueTask: () => false,
+        isSuperseded: () => false,
         busyMountOf: () => '',
         lease: { untilMs: 0, isConfirmed: true, protect: () => Promise.resolve() },
       }),

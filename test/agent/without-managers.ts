@@ -175,6 +175,29 @@ test('if the managers had stored the failure, the next task starts only after th
   t.false(runs(world, 'old'));
 });
 
+test('a task is not restarted beside its replacement, even if the disk does not have that', async (t) => {
+  const mounts = [wire.Mount.create({ kind: MountKind.VOLUME, source: 'data', target: '/data' })];
+  const taskOf = (id: string, createdAtMs: number): Task =>
+    assigned(id, { spec: specOf({}, { mounts }), meta: wire.Meta.create({ createdAtMs }) });
+  for (const isFull of [false, true]) {
+    const world = await running([taskOf('old', 1)]);
+    world.storage.isFull = isFull;
+    world.runtime.exit('old.main', 1);
+    await world.reaches('old', FAILED);
+    world.manager.assign([
+      { ...taskOf('old', 1), desiredState: TaskState.SHUTDOWN },
+      taskOf('next', 2),
+    ]);
+    await world.until('the next task', () => runs(world, 'next'));
+    world.agent.abandon();
+    world.storage.isFull = false;
+    world.manager.isDown = true;
+    world.restart();
+    await world.clock.advance(60_000);
+    t.deepEqual([runs(world, 'old'), runs(world, 'next')], [false, true], `disk full: ${isFull}`);
+  }
+});
+
 type Answer = Awaited<ReturnType<PeerLink['ask']>>;
 const serves = (nodeId: string, ...servingIds: string[]): Answer =>
   wire.LiveTasks.create({ nodeId, servingIds });
