@@ -1,6 +1,6 @@
 /** The cluster volumes that a task mounts. Their names may be templates, e.g. `data-{{.Task.Slot}}`. */
-import { MountKind } from './gen/tessera.ts';
-import type { Mount, Task, TaskSpec } from './gen/tessera.ts';
+import { CopyPhase, MountKind } from './gen/tessera.ts';
+import type { Mount, Node, Task, TaskSpec, Volume } from './gen/tessera.ts';
 import { fillText, sampleFacts } from './task-templates.ts';
 
 const none: readonly Mount[] = [];
@@ -13,6 +13,15 @@ export function clusterMountsOf(spec: TaskSpec | undefined): readonly Mount[] {
     for (const { mounts } of containers)
       for (const mount of mounts) if (mount.kind === MountKind.CLUSTER) (found ??= []).push(mount);
   return found ?? none;
+}
+
+/** Whether the node has the volume's data. After a cluster restore, until that is located, any complete copy may be it. */
+export function mayHaveData({ id, nodeId, search }: Volume, node: Node): boolean {
+  if (search === undefined) return nodeId === node.id;
+  const isCandidate = node.description?.volumeReport?.copies.some(
+    ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.RECEIVING,
+  );
+  return isCandidate ?? true;
 }
 
 /** Whether the tasks of the service mount different volumes. */

@@ -24,7 +24,12 @@ export {
 } from './frames.ts';
 export type { NodeStream } from './node-stream.ts';
 export { ReceiveWindow, SendWindow, windowBytes } from './window.ts';
-export { clusterMountsOf, clusterVolumesOf, hasVolumePerSlot } from './cluster-volumes.ts';
+export {
+  clusterMountsOf,
+  clusterVolumesOf,
+  hasVolumePerSlot,
+  mayHaveData,
+} from './cluster-volumes.ts';
 export { mountText, writtenMountsOf } from './written-mounts.ts';
 export { needsAnotherPass } from './volume-passes.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';

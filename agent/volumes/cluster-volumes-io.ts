@@ -120,10 +120,10 @@ class VolumeFolders implements ClusterVolumes {
     }
   }
 
-  close(volumeId: string, epoch: number): Promise<void> {
+  close(volumeId: string, epoch: number, sinceEpoch = 0): Promise<void> {
     return this.#brief(volumeId, async (path) => {
       await requireData(path);
-      await this.#change(path, (state) => closed(state, epoch));
+      await this.#change(path, (state) => closed(state, epoch, sinceEpoch));
     });
   }
 

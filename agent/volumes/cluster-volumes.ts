@@ -19,8 +19,8 @@ export interface ClusterVolumes {
    * missing.
    */
   open(volume: TaskVolume, signal: AbortSignal): Promise<string>;
-  /** From now on tasks up to this epoch cannot use the data here. */
-  close(volumeId: string, epoch: number): Promise<void>;
+  /** From now on tasks up to this epoch cannot use the data here. DATA_LOSS if it is missing or older than `sinceEpoch`. */
+  close(volumeId: string, epoch: number, sinceEpoch?: number): Promise<void>;
   /** Unmounts storage specified by docker's options, unless `isUsed` is true at that point. */
   release(volumeId: string, isUsed: () => boolean): Promise<void>;
   /**

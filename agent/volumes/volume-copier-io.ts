@@ -23,7 +23,7 @@ import { keepData, removeCopies } from './leftovers-io.ts';
 import { feedTo, outputOf, runScript } from './pipe-io.ts';
 import { RsyncSender, receivePass, rsyncVersion } from './rsync-io.ts';
 import { asideName, requireData } from './volume-folder-io.ts';
-import { received, receiving } from './volume-state.ts';
+import { received, receiving, requireCurrent } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
 
 /** Followed by the name of a copy. */
@@ -73,6 +73,7 @@ export class VolumeCopier {
     const data = join(path, '_data');
     try {
       await requireData(path);
+      requireCurrent(await this.#folders.state(path), request.sinceEpoch);
       if (mode === VolumeSendMode.ARCHIVE) yield* archive(path, pids, this.#settleMs, signal);
       else if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
         yield* this.#sendPass(request, data, replies, signal);

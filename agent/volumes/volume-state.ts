@@ -30,6 +30,14 @@ export const copyPhases: Readonly<Record<VolumeState['phase'], CopyPhase>> = {
 export const missingData = (folder: string): ClusterError =>
   new ClusterError('DATA_LOSS', `its data is missing on this node (${folder})`);
 
+/** DATA_LOSS unless the copy is the volume's data. Another one shows when the wrong disk is mounted, or none. */
+export function requireCurrent(state: VolumeState | undefined, sinceEpoch: number): void {
+  if (state?.phase === 'receiving')
+    throw new ClusterError('DATA_LOSS', 'its data is not complete on this node');
+  if (state !== undefined && state.epoch > 0 && state.epoch < sinceEpoch)
+    throw new ClusterError('DATA_LOSS', 'this node has only an outdated copy of its data');
+}
+
 function refused(message: string): ClusterError {
   return new ClusterError('FAILED_PRECONDITION', message);
 }
@@ -50,18 +58,20 @@ export function isCreating(state: VolumeState | undefined, volume: Opening): boo
 export function opened(state: VolumeState | undefined, volume: Opening): VolumeState {
   const { epoch } = volume;
   if (state === undefined || isReplacing(state, volume)) return { epoch, phase: 'open', copy: '' };
-  if (state.epoch > 0 && state.epoch < volume.sinceEpoch)
-    throw new ClusterError('DATA_LOSS', 'this node has only an outdated copy of its data');
-  if (state.phase === 'receiving') throw refused('its data is not complete on this node');
+  requireCurrent(state, volume.sinceEpoch);
   if (epoch < state.epoch || (state.phase === 'closed' && epoch === state.epoch))
     throw refused('its data has moved to another node, or was replaced');
   return { epoch, phase: 'open', copy: '' };
 }
 
 /** After this, only tasks with a later epoch may use the data here. */
-export function closed(state: VolumeState | undefined, epoch: number): VolumeState {
+export function closed(
+  state: VolumeState | undefined,
+  epoch: number,
+  sinceEpoch: number,
+): VolumeState {
   if (state === undefined) return { epoch, phase: 'closed', copy: '' };
-  if (state.phase === 'receiving') throw refused('its data is not complete on this node');
+  requireCurrent(state, sinceEpoch);
   if (epoch < state.epoch) throw refused('the request is outdated');
   return { ...state, epoch, phase: 'closed' };
 }

@@ -30,7 +30,7 @@ export async function* volumeData(
 ): AsyncGenerator<Uint8Array> {
   const { volumeId, epoch, mode } = request;
   // In this order: no task can begin to use it after the check.
-  if (mode === VolumeSendMode.FINAL) await volumes.close(volumeId, epoch);
+  if (mode === VolumeSendMode.FINAL) await volumes.close(volumeId, epoch, request.sinceEpoch);
   const users = (): TaskView[] => currentTasks().filter((view) => isMounting(view, volumeId));
   const [user] = users();
   if (mode === VolumeSendMode.FINAL && user !== undefined)

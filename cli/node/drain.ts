@@ -1,6 +1,6 @@
 /** Waits until nodes have no tasks and volumes left, shows progress, and explains what could not be moved. */
 import { ClusterError, sleep } from '#lib';
-import { ControlService, NodeState, TaskState } from '#proto';
+import { ControlService, NodeState, TaskState, mayHaveData } from '#proto';
 import type { Node, Service, Task, Volume } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '../client/connection.ts';
@@ -123,7 +123,7 @@ export async function followDrain(
       const volumes = await clusterVolumes(connection);
       const found = all.map((one) => ({
         ...one,
-        volumes: volumes.filter(({ nodeId }) => nodeId === one.node.id),
+        volumes: volumes.filter((volume) => mayHaveData(volume, one.node)),
       }));
       for (const one of found) report(cli, reported, one);
       kept = all.flatMap(({ node }) => keptCopyLines(volumes, node.id, nameOf(node)));

@@ -299,7 +299,7 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
         return { volume: found, node: sourceOf(tx, found) };
       });
       await untilConnected(work, clock, [node]);
-      const { id: volumeId, epoch } = volume;
+      const { id: volumeId, epoch, sinceEpoch } = volume;
       if (url !== '') {
         requireObjectStores(node);
         const place = parseStoreUrl(url);
@@ -313,7 +313,12 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
         yield VolumeChunk.create({ storedBytes, storedUrl: `s3://${place.bucket}/${key}` });
         return;
       }
-      const send = WorkSendVolume.create({ volumeId, epoch, mode: VolumeSendMode.ARCHIVE });
+      const send = WorkSendVolume.create({
+        volumeId,
+        epoch,
+        sinceEpoch,
+        mode: VolumeSendMode.ARCHIVE,
+      });
       for await (const chunk of transfers.send(node.id, send, signal))
         yield VolumeChunk.create({ chunk });
     },

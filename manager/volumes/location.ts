@@ -34,8 +34,9 @@ export function heldCopy({ id }: Volume, node: Node | undefined): HeldCopy | und
 
 /** Whether the volume's node reports that it has the data. */
 export function isPresent(volume: Volume, node: Node | undefined): boolean {
-  const epoch = heldCopy(volume, node)?.epoch;
-  return epoch !== undefined && (epoch === 0 || epoch >= volume.sinceEpoch);
+  const held = heldCopy(volume, node);
+  if (held === undefined || held.phase === CopyPhase.RECEIVING) return false;
+  return held.epoch === 0 || held.epoch >= volume.sinceEpoch;
 }
 
 /** Whether the volume's node is ready and reports that it lacks the data. The report may be a moment old. */

@@ -20,6 +20,7 @@ export interface VolumeTransfer {
   readonly fromNodeId: string;
   /** The volume's current epoch; the copy gets the next one. */
   readonly epoch: number;
+  readonly sinceEpoch: number;
   readonly toNodeId: string;
   readonly mode: VolumeSendMode;
 }
@@ -62,7 +63,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
   }
 
   async copy(transfer: VolumeTransfer, signal: AbortSignal): Promise<number> {
-    const { volumeId, fromNodeId, epoch, toNodeId, mode } = transfer;
+    const { volumeId, fromNodeId, epoch, sinceEpoch, toNodeId, mode } = transfer;
     const receiveVolume = WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode });
     const relay = this.#relay;
     const areStreaming =
@@ -71,14 +72,14 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     if (relay !== undefined && areStreaming)
       return this.#connect(transfer, receiveVolume, relay, signal);
     return this.receive(toNodeId, receiveVolume, signal, (base) => {
-      const sendVolume = WorkSendVolume.create({ volumeId, epoch, mode, base });
+      const sendVolume = WorkSendVolume.create({ volumeId, epoch, sinceEpoch, mode, base });
       return this.send(fromNodeId, sendVolume, signal);
     });
   }
 
   /** The nodes exchange the data on a stream of their own. */
   async #connect(
-    { volumeId, fromNodeId, toNodeId, epoch, mode }: VolumeTransfer,
+    { volumeId, fromNodeId, toNodeId, epoch, sinceEpoch, mode }: VolumeTransfer,
     receive: WorkReceiveVolume,
     { address, random }: StreamRelay,
     signal: AbortSignal,
@@ -96,7 +97,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
         isConnected = true;
         const { base } = answer.volumeReady;
         const request = WorkSendVolume.encode(
-          WorkSendVolume.create({ volumeId, epoch, mode, base }),
+          WorkSendVolume.create({ volumeId, epoch, sinceEpoch, mode, base }),
         );
         const from = { nodeId: fromNodeId, kind: 'volume-send', request };
         const to = { nodeId: toNodeId, kind: 'volume-receive', request: Buffer.from(streamId) };
@@ -158,7 +159,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
   }
 
   async backup(
-    { id, nodeId, epoch, spec }: Volume,
+    { id, nodeId, epoch, sinceEpoch, spec }: Volume,
     atMs: Ms,
     signal: AbortSignal,
     store?: ObjectStore,
@@ -168,7 +169,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     const { directory, keep } = policy;
     if (store !== undefined) {
       let bytes = 0;
-      const volume = { id, nodeId, epoch };
+      const volume = { id, nodeId, epoch, sinceEpoch };
       for await (const written of this.upload(volume, store, keep, signal)) bytes = written;
       return bytes;
     }
@@ -180,7 +181,11 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     });
     const exchange = this.#request(policy.nodeId, { kind: 'storeBackup', storeBackup }, signal);
     const { ARCHIVE: mode } = VolumeSendMode;
-    const chunks = this.send(nodeId, WorkSendVolume.create({ volumeId: id, epoch, mode }), signal);
+    const chunks = this.send(
+      nodeId,
+      WorkSendVolume.create({ volumeId: id, epoch, sinceEpoch, mode }),
+      signal,
+    );
     try {
       const answers = exchange.answers[Symbol.asyncIterator]();
       return await this.#feed(exchange, answers, chunks, signal);
@@ -191,12 +196,22 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
 
   /** The node writes an archive into the store. Yields the number of bytes written so far. */
   async *upload(
-    { id: volumeId, nodeId, epoch }: Pick<Volume, 'id' | 'nodeId' | 'epoch'>,
+    {
+      id: volumeId,
+      nodeId,
+      epoch,
+      sinceEpoch,
+    }: Pick<Volume, 'id' | 'nodeId' | 'epoch' | 'sinceEpoch'>,
     store: ObjectStore,
     keep: number,
     signal: AbortSignal,
   ): AsyncGenerator<number> {
-    const volume = WorkSendVolume.create({ volumeId, epoch, mode: VolumeSendMode.ARCHIVE });
+    const volume = WorkSendVolume.create({
+      volumeId,
+      epoch,
+      sinceEpoch,
+      mode: VolumeSendMode.ARCHIVE,
+    });
     const uploadVolume = WorkUploadVolume.create({ volume, store, keep });
     const exchange = this.#request(nodeId, { kind: 'uploadVolume', uploadVolume }, signal);
     for await (const answer of exchange.answers)

@@ -270,11 +270,11 @@ export class VolumeMover implements LeaderLoop {
 
   async #copy(volume: Volume, signal: AbortSignal): Promise<void> {
     const { clock, store, transfers, log } = this.#options;
-    const { id: volumeId, nodeId: fromNodeId, epoch, move } = volume;
+    const { id: volumeId, nodeId: fromNodeId, epoch, sinceEpoch, move } = volume;
     if (move === undefined) return;
     const isAhead = move.phase === VolumeMovePhase.AHEAD;
     const mode = isAhead ? VolumeSendMode.AHEAD : VolumeSendMode.FINAL;
-    const transfer = { volumeId, fromNodeId, epoch, toNodeId: move.nodeId, mode };
+    const transfer = { volumeId, fromNodeId, epoch, sinceEpoch, toNodeId: move.nodeId, mode };
     // Pulls images now; otherwise the pull would add to the tasks' downtime.
     const pulled = isAhead ? this.#pullImages(volume, move.nodeId, signal) : undefined;
     let bytes = 0;

@@ -11283,6 +11283,7 @@ export interface WorkSendVolume {
   readonly epoch: number;
   readonly mode: VolumeSendMode;
   readonly base: string;
+  readonly sinceEpoch: number;
 }
 export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
   typeName: 'tessera.v1.WorkSendVolume',
@@ -11291,15 +11292,17 @@ export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
     { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
     { name: 'mode', number: 3, type: 'object', shape: 'one', names: VolumeSendModeNames },
     { name: 'base', number: 4, type: 'string', shape: 'one' },
+    { name: 'sinceEpoch', number: 20, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, mode: 0, base: '', ...init };
+    return { volumeId: '', epoch: 0, mode: 0, base: '', sinceEpoch: 0, ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
     if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
     if (m.mode !== 0) w.uint32(24).int32(m.mode);
     if (m.base !== '') w.uint32(34).string(m.base);
+    if (m.sinceEpoch !== 0) w.uint32(160).uint32(m.sinceEpoch);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -11323,6 +11326,9 @@ export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
           break;
         case 4:
           m.base = r.string();
+          break;
+        case 20:
+          m.sinceEpoch = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -17,6 +17,7 @@ import {
   opened,
   received,
   receiving,
+  requireCurrent,
 } from '../../volumes/volume-state.ts';
 import type { VolumeState } from '../../volumes/volume-state.ts';
 
@@ -111,9 +112,9 @@ export class SimulatedVolumes implements ClusterVolumes {
     return Promise.resolve(`${directory}/${volumeId}/_data`);
   }
 
-  async close(volumeId: string, epoch: number): Promise<void> {
+  async close(volumeId: string, epoch: number, sinceEpoch = 0): Promise<void> {
     this.#require(volumeId);
-    this.#change(volumeId, (state) => closed(state, epoch));
+    this.#change(volumeId, (state) => closed(state, epoch, sinceEpoch));
     return Promise.resolve();
   }
 
@@ -122,7 +123,8 @@ export class SimulatedVolumes implements ClusterVolumes {
     return Promise.resolve();
   }
 
-  async *send({ volumeId }: WorkSendVolume): AsyncGenerator<Uint8Array> {
+  async *send({ volumeId, sinceEpoch }: WorkSendVolume): AsyncGenerator<Uint8Array> {
+    requireCurrent(this.state(volumeId), sinceEpoch);
     yield await Promise.resolve(Buffer.from(this.#require(volumeId).data));
   }
 

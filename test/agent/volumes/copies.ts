@@ -152,6 +152,14 @@ test('missing data is never replaced by an empty folder, and is used again when 
   }
   const later = TaskVolume.create({ volumeId, epoch: 5, sinceEpoch: 4 });
   await t.throwsAsync(host.open(later, signal), { ...missing, message: /outdated copy/ });
+  await t.throwsAsync(host.close(volumeId, 5, 4), missing);
+  const backUp = (sinceEpoch: number): Promise<unknown> => {
+    const request = WorkSendVolume.create({ volumeId, epoch: 5, sinceEpoch, mode: ARCHIVE });
+    return Array.fromAsync(host.send(request, [], signal));
+  };
+  await t.throwsAsync(backUp(4), missing);
+  writeFileSync(join(folder, '../state.json'), '{"epoch":5,"phase":"receiving","copy":""}');
+  await t.throwsAsync(backUp(0), { ...missing, message: /not complete/ });
   sh(folder, 'rm ../state.json');
   t.is(sh(await host.open(later, signal), 'cat rows'), 'kept');
 });

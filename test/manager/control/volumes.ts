@@ -11,6 +11,7 @@ import {
   RemoveNodeRequest,
   RemoveVolumeRequest,
   ServiceSpec,
+  VolumeSearch,
   VolumeSpec,
 } from '#proto';
 import type { Service } from '#proto';
@@ -125,20 +126,24 @@ test('invalid volumes are refused with the reason', async (t) => {
   t.regex(await refusal(createVolume(control, { name: 'X' })), /^ALREADY_EXISTS/);
 });
 
-test('a lost node that holds volume data can only be removed with force', async (t) => {
-  const control = await makeTestControl();
-  await createVolume(control, { name: 'db' });
-  await control.store.update((tx) => {
-    const status = NodeStatus.create({ state: NodeState.DOWN });
-    tx.create('node', aReadyNode('n9', 'host9', { status }));
-    const volume = tx.byName('volume', 'db');
-    if (volume !== undefined) tx.update('volume', { ...volume, nodeId: 'n9' });
+for (const [how, place] of [
+  ['holds', { nodeId: 'n9' }],
+  ['may hold, after a cluster restore,', { nodeId: 'n1', search: VolumeSearch.create() }],
+] as const)
+  test(`a lost node that ${how} volume data can only be removed with force`, async (t) => {
+    const control = await makeTestControl();
+    await createVolume(control, { name: 'db' });
+    await control.store.update((tx) => {
+      const status = NodeStatus.create({ state: NodeState.DOWN });
+      tx.create('node', aReadyNode('n9', 'host9', { status }));
+      const volume = tx.byName('volume', 'db');
+      if (volume !== undefined) tx.update('volume', { ...volume, ...place });
+    });
+    const remove = (force: boolean): Promise<unknown> =>
+      control.control.removeNode(
+        RemoveNodeRequest.create({ ref: 'n9', force }),
+        aCall(),
+      ) as Promise<unknown>;
+    t.regex(await refusal(remove(false)), /node host9 has the data of volume db:/);
+    await t.notThrowsAsync(remove(true));
   });
-  const remove = (force: boolean): Promise<unknown> =>
-    control.control.removeNode(
-      RemoveNodeRequest.create({ ref: 'n9', force }),
-      aCall(),
-    ) as Promise<unknown>;
-  t.regex(await refusal(remove(false)), /node host9 has the data of volume db:/);
-  await t.notThrowsAsync(remove(true));
-});
