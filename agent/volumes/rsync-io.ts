@@ -24,6 +24,11 @@ interface Summary {
   readonly diskBytes: number;
   readonly comparedBytes: number;
   readonly hasHoles: boolean;
+  /**
+   * rsync compares while it still lists, which shortens the last pass. But it then cannot delete first to make room, and
+   * may send a file again whose other name it has yet to find.
+   */
+  readonly isIncremental: boolean;
 }
 
 /** A pass fails if nothing is sent for this long, plus the time to read the compared files from a slow disk. */
@@ -105,8 +110,10 @@ export class RsyncSender {
       }
     if (paths.length > 0) yield message();
     const { diskBytes, comparedBytes, hasHoles } = survey;
-    yield Buffer.from(JSON.stringify({ diskBytes, comparedBytes, hasHoles } satisfies Summary));
-    const args = [this.#folder, ...senderCommand(hasHoles)];
+    const isIncremental = isFinal && !survey.hasLinks;
+    const summary: Summary = { diskBytes, comparedBytes, hasHoles, isIncremental };
+    yield Buffer.from(JSON.stringify(summary));
+    const args = [this.#folder, ...senderCommand(summary)];
     const options = { ...(isFinal ? {} : whileSending), input: replies };
     yield* outputOf(what, confinedScript('ro'), args, signal, options);
     if (isFinal || memoryFileSystems.has((await statfs(this.#folder)).type)) return;
@@ -143,16 +150,17 @@ export class RsyncSender {
  * What the receiver's rsync would ask for over ssh; the letters after `e.` are features that every rsync since 3.2 has.
  * rsync sends holes as zeros, so they are compressed.
  */
-const senderCommand = (hasHoles: boolean): readonly string[] => [
-  ...['rsync', '--server', '--sender', `-lHogDtpAXXr${hasHoles ? 'z' : ''}e.LsfxCIvu`],
+const senderCommand = ({ hasHoles, isIncremental }: Summary): readonly string[] => [
+  ...['rsync', '--server', '--sender', `-lHogDtpAXXr${hasHoles ? 'z' : ''}e.${isIncremental ? 'i' : ''}LsfxCIvu`],
   ...['--numeric-ids', '--inplace', '.', '/data/'],
 ];
 
-async function receiverCommand(hasHoles: boolean): Promise<readonly string[]> {
+async function receiverCommand({ hasHoles, isIncremental }: Summary): Promise<readonly string[]> {
   // With both --sparse and --inplace, rsync before 3.3 leaves old data where a file now ends in zeros, and succeeds.
   const isInPlace = !hasHoles || compareDebianVersions((await rsyncVersion()) ?? '0', '3.3') >= 0;
   return [
-    ...['rsync', '-aHAXX', '--numeric-ids', '--modify-window=-1', '--delete-before'],
+    ...['rsync', '-aHAXX', '--numeric-ids', '--modify-window=-1'],
+    isIncremental ? '--delete-during' : '--delete-before',
     ...(hasHoles ? ['--sparse', '--compress'] : []),
     ...(isInPlace ? ['--inplace'] : []),
     // In place of ssh: connects rsync to the script's input and output.
@@ -224,7 +232,7 @@ export async function receivePass(
     clearTimeout(timer);
     const readMs = summary.comparedBytes / slowDiskBytesPerMs;
     timer = setTimeout(stalled, Math.min(stallMs + readMs, timerMsMax));
-    const args = [folder, ...toErrorOutput, ...(await receiverCommand(summary.hasHoles))];
+    const args = [folder, ...toErrorOutput, ...(await receiverCommand(summary))];
     const options = { ...(isFinal ? {} : whileReceiving), input: input() };
     const copy = async (): Promise<void> => {
       for await (const bytes of outputOf(what, confinedScript('rw'), args, signal, options)) {

@@ -64,6 +64,10 @@ export class Survey {
     this.#baseline = baseline;
   }
 
+  get hasLinks(): boolean {
+    return this.#linked.size > 0;
+  }
+
   /** Returns the paths to compare. */
   add(entry: Entry): readonly string[] {
     const { isFolder, inode, linkCount, path, diskBytes, sizeBytes } = entry;

@@ -73,7 +73,7 @@ def change():
 for path in ['x', 'y', 'x/x', 'x/y', 'y/x', 'y/y']:
     os.mkdir(path)
     for one in 'abc': create(os.path.join(path, one))
-for one in 'def': os.link(file(), name(one))
+for one in r.choice(['', 'def']): os.link(file(), name(one))
 for _ in range(3):
     try: open_map()
     except ValueError: pass
