@@ -58,6 +58,12 @@ const whileInUse = (...codes: readonly number[]): ScriptOptions => ({
  */
 const whileSending = whileInUse(2, 23, 24);
 const whileReceiving = whileInUse(2, 12, 23, 24);
+/** After rsync has replaced a folder with a hard link, it asks that for the folder's default ACL, only to report changes. */
+const replacedFolder =
+  /^rsync: \[generator\] get_acl: .*, ACL_TYPE_DEFAULT\): Permission denied \(13\)$|^rsync error: some files\/attrs /;
+const whileFinishing: ScriptOptions = {
+  tolerated: { codes: [23], isHarmless: (line) => replacedFolder.test(line) },
+};
 
 /** Undefined if rsync is not installed. */
 export async function rsyncVersion(): Promise<string | undefined> {
@@ -151,7 +157,12 @@ export class RsyncSender {
  * rsync sends holes as zeros, so they are compressed.
  */
 const senderCommand = ({ hasHoles, isIncremental }: Summary): readonly string[] => [
-  ...['rsync', '--server', '--sender', `-lHogDtpAXXr${hasHoles ? 'z' : ''}e.${isIncremental ? 'i' : ''}LsfxCIvu`],
+  ...[
+    'rsync',
+    '--server',
+    '--sender',
+    `-lHogDtpAXXr${hasHoles ? 'z' : ''}e.${isIncremental ? 'i' : ''}LsfxCIvu`,
+  ],
   ...['--numeric-ids', '--inplace', '.', '/data/'],
 ];
 
@@ -233,7 +244,7 @@ export async function receivePass(
     const readMs = summary.comparedBytes / slowDiskBytesPerMs;
     timer = setTimeout(stalled, Math.min(stallMs + readMs, timerMsMax));
     const args = [folder, ...toErrorOutput, ...(await receiverCommand(summary))];
-    const options = { ...(isFinal ? {} : whileReceiving), input: input() };
+    const options = { ...(isFinal ? whileFinishing : whileReceiving), input: input() };
     const copy = async (): Promise<void> => {
       for await (const bytes of outputOf(what, confinedScript('rw'), args, signal, options)) {
         // If the link has failed, the sender's messages tell why.

@@ -61,12 +61,12 @@ function afterListing(name: string, folder: string, script: string): Tap {
 
 test('a move keeps files of every kind, and its last pass reads and sends only what has changed', async (t) => {
   const { from, to, source } = await hostsWith(`${allKinds}
-    mkdir still; echo x >still/unchanged; head -c 2000000 /dev/urandom >rows; touch -d 2001-02-03 rows`);
+    mkdir still early; ln big zbig; echo x >still/unchanged; head -c 2000000 /dev/urandom >rows; touch -d 2001-02-03 rows`);
   const first = await copy(from, to, 1, AHEAD);
   t.true(first > 2_300_000 && first < 2_500_000, `holes are not sent: ${first} bytes`);
   sh(
     source,
-    `rm -r "a b"; echo file >"a b"; mkdir more; mv ./-dash more/; cp -p big new; mv new link
+    `rm -r "a b"; echo file >"a b"; mkdir more; mv ./-dash more/; cp -p big new; mv new link; rmdir early; ln big early
     echo x | dd of=rows conv=notrunc status=none; touch -d 2001-02-03 rows`,
   );
   const lists: string[] = [];
@@ -75,7 +75,15 @@ test('a move keeps files of every kind, and its last pass reads and sends only w
     if (text.startsWith('./')) lists.push(...text.split('\0').slice(0, -1));
     return message;
   });
-  t.deepEqual(lists.toSorted(), ['./a b', './big', './link', './more/-dash', './rows']);
+  t.deepEqual(lists.toSorted(), [
+    './a b',
+    './big',
+    './early',
+    './link',
+    './more/-dash',
+    './rows',
+    './zbig',
+  ]);
   t.true(last < 400_000, `${last} bytes`);
   const target = await open(to, 2);
   t.is(listing(target), listing(source));
