@@ -1,7 +1,8 @@
 import type { Ms, Timer } from '#lib';
 import { backoffMs, deferred, messageOf, sleep, withDeadline } from '#lib';
-import type { AgentState, Assignments, NetworkChanges, Task, VolumeReport } from '#proto';
+import type { AgentState, Assignments, Mount, NetworkChanges, Task, VolumeReport } from '#proto';
 import { AgentMessage, NetworksApplied, NodeDescription as NodeDescriptionMessage } from '#proto';
+import { MountKind, TaskState, writtenMountsOf } from '#proto';
 import type { AgentOptions } from './agent-options.ts';
 import { AssignmentOrder } from './session/assignments.ts';
 import { ImageReporter } from './session/image-reporter.ts';
@@ -91,6 +92,7 @@ export class Agent {
       aloneAtMs: () => this.#session.aloneAtMs,
       onStatus: (taskId, status, isAwaited) => {
         this.#statuses.report(taskId, status, isAwaited);
+        if (status.state === TaskState.READY) this.#describeNewVolumes(taskId);
         this.#networks.checks.ownTaskChanged();
       },
       isReported: (taskId) => !this.#statuses.isWaiting(taskId),
@@ -119,6 +121,7 @@ export class Agent {
       streams: this.#streams,
       volumeStreams,
       imagesChanged,
+      volumesChanged: () => this.describeNow(),
     });
     this.#imageReporter = new ImageReporter({
       ...options,
@@ -311,6 +314,13 @@ export class Agent {
       log.warn('listing cluster volumes failed', { err: messageOf(error) });
       return undefined;
     }
+  }
+
+  /** A prepared task may have created local volumes, which `volume ls` should show at once. */
+  #describeNewVolumes(taskId: string): void {
+    const isNew = ({ kind, source }: Mount): boolean =>
+      kind === MountKind.VOLUME && !this.#description.volumes.includes(source);
+    if (writtenMountsOf(this.#reconciler.task(taskId)?.spec).some(isNew)) this.describeNow();
   }
 
   /** Reports a change of the host without waiting for the next period. */

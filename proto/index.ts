@@ -30,7 +30,7 @@ export {
   hasVolumePerSlot,
   mayHaveData,
 } from './cluster-volumes.ts';
-export { mountText, writtenMountsOf } from './written-mounts.ts';
+export { mountText, mountsLocalVolume, writtenMountsOf } from './written-mounts.ts';
 export { needsAnotherPass } from './volume-passes.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';
 export { filesOf, hasContentMounts, isContent } from './file-paths.ts';
@@ -45,7 +45,7 @@ export {
 export type { RestartConfig } from './restart-policy.ts';
 export { toFields, toJson } from './json.ts';
 export { defaultRegistry, registryName } from './registry-name.ts';
-export { leftDataWarnings, onlyCopiesText } from './node-data.ts';
+export { keepsEarlierData, leftDataWarnings, onlyCopiesText } from './node-data.ts';
 export { askingContainers, forbiddenOn } from './node-allowances.ts';
 export type { Allowances } from './node-allowances.ts';
 export {

@@ -1,7 +1,16 @@
-/** Words for the data that the cluster loses with a node, for `node rm` on a manager and `leave` on the node. */
-import type { NodeData } from './gen/tessera.ts';
+/** The data that the cluster loses with a node, for `node drain`, `node rm` and `leave`. */
+import { CopyPhase } from './gen/tessera.ts';
+import type { Node, NodeData, Volume } from './gen/tessera.ts';
 
 const namedMax = 5;
+
+/** Whether the node keeps data that the volume had before a loss or a restore. */
+export function keepsEarlierData(volume: Volume, node: Node): boolean {
+  return (
+    volume.oldCopies.some(({ isKept, nodeId }) => isKept && nodeId === node.id) ||
+    (node.description?.volumeReport?.copies ?? []).some(({ volumeId, phase }) => volumeId === volume.id && phase === CopyPhase.SET_ASIDE)
+  );
+}
 
 /** "volumes a, b and others" */
 function volumesText(names: readonly string[]): string {

@@ -25,3 +25,10 @@ export function writtenMountsOf(spec: TaskSpec | undefined): readonly Mount[] {
 /** "volume db", or the path of a bind mount. */
 export const mountText = ({ kind, source }: Mount): string =>
   kind === MountKind.BIND ? source : `volume ${source}`;
+
+/** Whether any container mounts the local volume, for reading or writing. */
+export function mountsLocalVolume(spec: TaskSpec | undefined, name: string): boolean {
+  return [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ mounts }) =>
+    mounts.some(({ kind, source }) => kind === MountKind.VOLUME && source === name),
+  );
+}

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger } from '#lib';
 import { clusterVolumes } from '../volumes/cluster-volumes-io.ts';
+import { convertLocal, deleteRemoved, removeLocal, requireConvertible } from '../volumes/local-volumes-io.ts';
 import type { HostFiles } from './host-files.ts';
 import { pathExists } from './mounts-io.ts';
 import { payloadFiles } from './payload-files-io.ts';
@@ -28,8 +29,11 @@ export function hostFiles(
   const volumesPath = join(directory, 'volumes');
   const tasksPath = join(directory, 'tasks');
   const taskPath = (taskId: string): string => join(tasksPath, safeName(taskId));
+  const volumePath = (name: string): string => join(volumesPath, safeName(name));
+  const clusterPath = join(volumesPath, clusterName);
+  void deleteRemoved(volumesPath, log);
   return {
-    clusterVolumes: clusterVolumes(join(volumesPath, clusterName), log),
+    clusterVolumes: clusterVolumes(clusterPath, log),
 
     // Three tiny files without fsync: synchronous calls take 0.1 ms, the thread pool's queue may take longer.
     prepareTask: (request) =>
@@ -59,6 +63,17 @@ export function hostFiles(
         createDirectory(volumesPath, join(volumesPath, safeName(name), '_data')),
       ),
 
+    removeVolume: (name) =>
+      asRuntimeError(async () => {
+        await removeLocal(volumesPath, safeName(name));
+        void deleteRemoved(volumesPath, log);
+      }),
+
+    checkConversion: (name) => asRuntimeError(() => requireConvertible(volumePath(name), clusterPath)),
+
+    convertVolume: (name, { volumeId, epoch }) =>
+      asRuntimeError(() => convertLocal(volumePath(name), clusterPath, { volumeId: safeName(volumeId), epoch })),
+
     anonymousVolume: (taskId, key) =>
       asRuntimeError(() =>
         createDirectory(tasksPath, join(taskPath(taskId), 'volumes', encodeURIComponent(key))),
@@ -78,11 +93,11 @@ export function hostFiles(
 
     listVolumes: () =>
       asRuntimeError(async () =>
-        (await namesIn(volumesPath)).filter((name) => name !== clusterName),
+        (await namesIn(volumesPath)).filter((name) => !name.startsWith('.')),
       ),
 
     hasClusterVolumes: () =>
-      asRuntimeError(async () => (await namesIn(join(volumesPath, clusterName))).length > 0),
+      asRuntimeError(async () => (await namesIn(clusterPath)).length > 0),
 
     listTasks: () => asRuntimeError(() => namesIn(tasksPath)),
   };

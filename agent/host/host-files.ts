@@ -1,5 +1,5 @@
 /** Port for the host files and directories that tasks need. Real: `host-files-io.ts`. */
-import type { DnsConfig } from '#proto';
+import type { DnsConfig, TaskVolume } from '#proto';
 import type { ClusterVolumes } from '../volumes/cluster-volumes.ts';
 import type { PayloadFile } from './payload-files.ts';
 
@@ -33,6 +33,12 @@ export interface HostFiles {
   prepareTask(request: TaskFilesRequest): Promise<TaskFiles>;
   /** The directory of a named volume, created if it does not exist. It outlives all tasks. */
   volume(name: string): Promise<string>;
+  /** Removes a named volume, which need not exist. Its data is deleted in the background. */
+  removeVolume(name: string): Promise<void>;
+  /** Fails as `convertVolume` would, and changes nothing. */
+  checkConversion(name: string): Promise<void>;
+  /** Makes a named volume the data of a cluster volume that has none here. NOT_FOUND once that is done. */
+  convertVolume(name: string, to: Pick<TaskVolume, 'volumeId' | 'epoch'>): Promise<void>;
   /** Existing named volumes, ascending. */
   listVolumes(): Promise<readonly string[]>;
   /** Whether the host has a folder of any cluster volume, current or not. */

@@ -1,5 +1,6 @@
 import type { Clock } from '#lib';
 import type { WorkUp } from '#proto';
+import type { HostFiles } from '../host/host-files.ts';
 import type { Upgrader } from '../host/upgrade/upgrader.ts';
 import type { ClusterVolumes } from '../volumes/cluster-volumes.ts';
 import type { OpenObject } from '../object-store/object-store.ts';
@@ -21,6 +22,7 @@ export interface RequestContext {
   readonly networkDiagnostics: NetworkDiagnostics | undefined;
   readonly upgrader: Upgrader | undefined;
   readonly streams: StreamServer | undefined;
+  readonly files: HostFiles;
   readonly volumes: ClusterVolumes;
   readonly volumeStreams: VolumeStreams | undefined;
   readonly openObject: OpenObject | undefined;

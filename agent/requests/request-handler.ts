@@ -26,7 +26,7 @@ import { diagnoseNetworks, tracePackets } from './networks.ts';
 import type { NetworkDiagnostics } from './network-diagnostics.ts';
 import { checkRegistryLogin } from './registry-login.ts';
 import { upgrade } from './upgrade.ts';
-import { receiveVolume, sendVolume, storeBackup, uploadVolume } from './volumes.ts';
+import { changeLocalVolume, receiveVolume, sendVolume, storeBackup, uploadVolume } from './volumes.ts';
 
 /** Maximum concurrent requests; more are rejected with LIMIT_EXCEEDED. */
 export const requestsMax = 64;
@@ -52,6 +52,8 @@ export interface RequestHandlerOptions {
   readonly streams?: StreamServer | undefined;
   /** Called when a request may have changed the host's images. */
   readonly imagesChanged?: () => void;
+  /** The same for its local volumes. */
+  readonly volumesChanged?: () => void;
 }
 
 /** Handles manager requests other than tasks: logs, images, network diagnostics. Each has its own stream. */
@@ -157,10 +159,11 @@ export class RequestHandler {
       const tasks = this.#options.tasks();
       const { volumeStreams, files } = this.#options;
       const volumes = files.clusterVolumes;
-      const data = { volumes, volumeStreams, openObject, currentTasks: this.#options.tasks };
+      const data = { files, volumes, volumeStreams, openObject, currentTasks: this.#options.tasks };
       const parts = { networkDiagnostics, upgrader, streams, ...data, stream };
       await perform(request, { nodeId, runtime, clock, tasks, ...parts, signal });
       if (changesImages.has(request.kind?.kind)) this.#options.imagesChanged?.();
+      if (request.kind?.kind === 'localVolume') this.#options.volumesChanged?.();
       return WorkDone.create();
     } catch (error) {
       const errorCode = error instanceof ClusterError ? error.code : 'INTERNAL';
@@ -223,6 +226,8 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return receiveVolume(kind.receiveVolume, context);
     case 'removeVolume':
       return context.volumes.remove(kind.removeVolume);
+    case 'localVolume':
+      return changeLocalVolume(kind.localVolume, context);
     case 'storeBackup':
       return storeBackup(kind.storeBackup, context);
     case 'uploadVolume':

@@ -35,7 +35,7 @@ const pathLengthMax = 128;
 /** After a restart of the agent, the images of a running task are not looked up again. */
 function imageVolumesOf({ resolvedTask, images, status }: TaskView): readonly string[] {
   if (images.size === 0) return status.imageVolumes;
-  const paths = (resolvedTask.spec?.containers ?? []).flatMap(({ image, mounts }) =>
+  const paths = containersOf(resolvedTask).filter(({ isInit, isSidecar }) => !isInit || isSidecar).flatMap(({ spec: { image, mounts } }) =>
     (images.get(image)?.volumes ?? []).filter(
       (path) => !mounts.some(({ target }) => target === path),
     ),

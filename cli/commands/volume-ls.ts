@@ -1,3 +1,6 @@
+import { Volume, VolumeSpec } from '#proto';
+import type { Node } from '#proto';
+import { listNodes } from '../client/lists.ts';
 import type { CommandModule } from '../command.ts';
 import { filtered, matchesLabel } from '../flags/filters.ts';
 import { addListFlags, collect } from '../flags/shared-flags.ts';
@@ -5,7 +8,7 @@ import { printList } from '../output/list.ts';
 import type { ListOptions } from '../output/list.ts';
 import { ago } from '../output/units.ts';
 import {
-  hostnamesOf,
+  hostnamesIn,
   lastBackupOf,
   listVolumes,
   nameOf,
@@ -17,45 +20,76 @@ interface Options extends ListOptions {
   readonly filter?: readonly string[];
 }
 
+interface Listed {
+  /** For a local volume, only the name and the driver. */
+  readonly volume: Volume;
+  readonly scope: 'cluster' | 'local';
+  readonly nodeIds: readonly string[];
+}
+
+/** One entry for each name, with all nodes that have it. */
+function localVolumes(nodes: readonly Node[]): readonly Listed[] {
+  const all = nodes.flatMap(({ id, description }) => (description?.volumes ?? []).map((name) => ({ id, name })));
+  return [...Map.groupBy(all, ({ name }) => name)]
+    .toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
+    .map(([name, holders]) => ({
+      volume: Volume.create({ spec: VolumeSpec.create({ name, driver: 'local' }) }),
+      scope: 'local',
+      nodeIds: holders.map(({ id }) => id),
+    }));
+}
+
 export const command: CommandModule = {
   configure(command, cli) {
-    command.option(
-      '-f, --filter <key=value>',
-      'filter by name=, driver=, node= or label= (repeatable)',
-      collect,
-    );
-    addListFlags(command, ['tsctl volume ls', 'tsctl volume ls -f node=host1']);
+    command
+      .description('Lists cluster volumes, then the local volumes of all nodes.')
+      .option(
+        '-f, --filter <key=value>',
+        'filter by name=, driver=, node=, label= or scope=cluster|local (repeatable)',
+        collect,
+      );
+    addListFlags(command, ['tsctl volume ls', 'tsctl volume ls -f node=host1', 'tsctl volume ls -f scope=local']);
     command.action(async (options: Options) => {
       const connection = await cli.connect();
       const volumes = await listVolumes(connection);
-      const hostnames = await hostnamesOf(connection);
+      const nodes = await listNodes(connection);
+      const hostnames = hostnamesIn(nodes);
+      const local = localVolumes(nodes);
+      const all = [...volumes.map((volume): Listed => ({ volume, scope: 'cluster', nodeIds: [volume.nodeId] })), ...local];
       const nowMs = cli.clock.now();
-      const headers = ['DRIVER', 'VOLUME NAME', 'NODE', 'CREATED'];
       // Last and only if needed, because scripts read the other columns by position.
       const hasBackups = volumes.some(({ spec }) => spec?.backup !== undefined);
+      const hasLocal = local.length > 0;
+      const hostsOf = ({ nodeIds }: Listed): readonly string[] => nodeIds.map((id) => hostnames.get(id) ?? id).toSorted();
+      const name = ({ volume }: Listed): string => nameOf(volume);
       printList(cli, options, {
-        headers: hasBackups ? [...headers, 'LAST BACKUP'] : headers,
-        items: filtered(volumes, options.filter, {
-          name: (volume, value) => nameOf(volume).includes(value),
-          driver: ({ spec }, value) => spec?.driver === value,
-          node: ({ nodeId }, value) => [nodeId, hostnames.get(nodeId)].includes(value),
-          label: ({ spec }, value) => matchesLabel(spec?.labels ?? {}, value),
+        headers: ['DRIVER', 'VOLUME NAME', 'NODE', 'CREATED', ...(hasBackups ? ['LAST BACKUP'] : []), ...(hasLocal ? ['SCOPE'] : [])],
+        items: filtered(all, options.filter, {
+          name: (one, value) => name(one).includes(value),
+          driver: ({ volume }, value) => volume.spec?.driver === value,
+          node: (one, value) => [...one.nodeIds, ...hostsOf(one)].includes(value),
+          label: ({ volume }, value) => matchesLabel(volume.spec?.labels ?? {}, value),
+          scope: ({ scope }, value) => scope === value,
         }),
-        row: (volume) => [
-          volume.spec?.driver ?? '',
-          nameOf(volume),
-          placeOf(volume, hostnames),
-          ago(nowMs, volume.meta?.createdAtMs ?? 0),
-          ...(hasBackups ? [lastBackupOf(volume, nowMs)] : []),
+        row: (one) => [
+          one.volume.spec?.driver ?? '',
+          name(one),
+          ...(one.scope === 'local'
+            ? [hostsOf(one).join(','), '']
+            : [placeOf(one.volume, hostnames), ago(nowMs, one.volume.meta?.createdAtMs ?? 0)]),
+          ...(hasBackups ? [lastBackupOf(one.volume, nowMs)] : []),
+          ...(hasLocal ? [one.scope] : []),
         ],
-        id: nameOf,
-        name: nameOf,
-        json: (volume) => printable(volume).json,
+        id: name,
+        name,
+        json: ({ volume, scope, nodeIds }) =>
+          scope === 'local' ? { spec: { name: nameOf(volume), driver: 'local' }, scope, nodeIds } : printable(volume).json,
         fields: {
-          Name: nameOf,
-          // Available even when the column is hidden because no volume has a backup schedule.
-          LastBackup: (volume) => lastBackupOf(volume, nowMs),
-          Labels: ({ spec }) => new Map(Object.entries(spec?.labels ?? {})),
+          Name: name,
+          // Available even when their columns are hidden.
+          LastBackup: ({ volume }) => lastBackupOf(volume, nowMs),
+          Scope: ({ scope }) => scope,
+          Labels: ({ volume }) => new Map(Object.entries(volume.spec?.labels ?? {})),
         },
       });
     });

@@ -1,6 +1,6 @@
 /** What a drain does with data: cluster volumes leave the node, and everything else stays behind. */
 import { hasCode } from '#lib';
-import { MountKind, NodeState, mountText, writtenMountsOf } from '#proto';
+import { MountKind, NodeState, keepsEarlierData, mountText, writtenMountsOf } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import type { Connection } from '../client/connection.ts';
 import { listTasks } from '../client/lists.ts';
@@ -33,9 +33,9 @@ export function whyVolumeLeft(volume: Volume, node: Node): string {
 }
 
 /** A line for each volume of which the node keeps earlier data that no other node has. */
-export function keptCopyLines(volumes: readonly Volume[], nodeId: string, host: string): string[] {
+export function keptCopyLines(volumes: readonly Volume[], node: Node, host: string): string[] {
   return volumes
-    .filter(({ oldCopies }) => oldCopies.some((copy) => copy.isKept && copy.nodeId === nodeId))
+    .filter((volume) => keepsEarlierData(volume, node))
     .map(
       (one) =>
         `the data that volume ${nameOf(one)} had before a loss or a restore stays on ${host}`,

@@ -126,7 +126,7 @@ export async function followDrain(
         volumes: volumes.filter((volume) => mayHaveData(volume, one.node)),
       }));
       for (const one of found) report(cli, reported, one);
-      kept = all.flatMap(({ node }) => keptCopyLines(volumes, node.id, nameOf(node)));
+      kept = all.flatMap(({ node }) => keptCopyLines(volumes, node, nameOf(node)));
       hasData = found.some((one) => one.volumes.length > 0);
       const left = found.filter((one) => one.tasks.length + one.volumes.length > 0);
       if (left.length === 0) break;

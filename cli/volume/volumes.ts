@@ -1,4 +1,5 @@
 import { ControlService, Volume, VolumeMovePhase, toFields, toJson } from '#proto';
+import type { Node } from '#proto';
 import type { Connection } from '../client/connection.ts';
 import { listNodes } from '../client/lists.ts';
 import type { Printable } from '../output/format.ts';
@@ -18,9 +19,11 @@ export async function listVolumes(connection: Connection): Promise<readonly Volu
 }
 
 /** Host names by node id. */
+export const hostnamesIn = (nodes: readonly Node[]): ReadonlyMap<string, string> =>
+  new Map(nodes.map(({ id, description }) => [id, description?.hostname || id]));
+
 export async function hostnamesOf(connection: Connection): Promise<ReadonlyMap<string, string>> {
-  const nodes = await listNodes(connection);
-  return new Map(nodes.map(({ id, description }) => [id, description?.hostname || id]));
+  return hostnamesIn(await listNodes(connection));
 }
 
 /** E.g. "host1", or "host1 -> host2" during a move. */

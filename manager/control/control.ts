@@ -7,6 +7,7 @@ import { execHandlers } from './exec.ts';
 import { explainHandlers } from './explain-placement.ts';
 import { fileHandlers } from './files.ts';
 import { imageHandlers } from './images.ts';
+import { localVolumeHandlers } from './local-volumes.ts';
 import { logHandlers } from './logs.ts';
 import { networkHandlers } from './networks.ts';
 import { nodeHandlers } from './nodes.ts';
@@ -49,6 +50,7 @@ export function controlHandlers(options: ControlOptions): ControlHandlers {
       ...fileHandlers(own),
       ...volumeHandlers(own),
       ...volumeDataHandlers(own),
+      ...localVolumeHandlers(own),
       ...serviceHandlers(own, resolveImages),
       ...stackHandlers(own, resolveImages),
       ...triggerHandlers(own),

@@ -78,7 +78,8 @@ function stayingWarning(mount: Mount): string[] {
 /** Only nodes know what an image declares, so this is empty until a task has been prepared. */
 export function imageVolumeWarnings(tx: ReadTransaction, service: Service): readonly string[] {
   if (isJob(service)) return [];
-  const mounts = (service.spec?.task?.containers ?? []).flatMap((container) => container.mounts);
+  const { containers = [], initContainers = [] } = service.spec?.task ?? {};
+  const mounts = [...containers, ...initContainers].flatMap((container) => container.mounts);
   let count = 0;
   for (const task of tx.tasksOfService(service.id)) {
     if (!isWanted(task)) continue;

@@ -98,7 +98,7 @@ export function requireNoLocalVolume(tx: ReadTransaction, name: string): void {
     if (!specs.some((spec) => isMounting(service, spec, name))) continue;
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `service ${service.spec?.name ?? service.id} uses ${name} as a separate volume on each node: choose another name`,
+      `service ${service.spec?.name ?? service.id} uses ${name} as a separate volume on each node: choose another name, or run 'tsctl volume convert ${name}'`,
     );
   }
 }

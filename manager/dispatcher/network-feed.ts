@@ -1,7 +1,7 @@
 import { ClusterError, Pacer } from '#lib';
 import type { Clock, Metrics, Ms } from '#lib';
-import { NetworkChanges, TaskState } from '#proto';
-import type { ManagerMessage, Task } from '#proto';
+import { NetworkChanges, TaskState, writtenMountsOf } from '#proto';
+import type { ManagerMessage, Mount, Task } from '#proto';
 import type { ReadTransaction, Store, StoreEvent } from '../store/types.ts';
 import { isToStop, usesNetworks } from './network-content.ts';
 import { NetworkIndex } from './network-index.ts';
@@ -275,6 +275,9 @@ export class NetworkFeed {
   }
 
   #stopping(task: Task): void {
+    // Another service may take its volume over, and waits only for tasks that the node knows to be stopping.
+    const isHandedOver = ({ source, isShared }: Mount): boolean => !isShared && !source.includes('{{');
+    if (task.desiredState === TaskState.REMOVE && writtenMountsOf(task.spec).some(isHandedOver)) return;
     this.#stops.defer(
       task.id,
       task.networks.map(({ networkId }) => networkId),

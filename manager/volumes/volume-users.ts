@@ -1,5 +1,5 @@
 /** The tasks that use a volume, or wait for it. */
-import { NodeState, TaskState, clusterVolumesOf } from '#proto';
+import { NodeState, TaskState, clusterVolumesOf, mountsLocalVolume } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
@@ -9,11 +9,11 @@ import { isOnNode, isWanted, stateOf } from '../tasks/task-state.ts';
 export const isWaiting = (task: Task): boolean =>
   stateOf(task) === TaskState.PENDING && isWanted(task);
 
-/** The tasks on the volume's node that have not stopped. */
-export function usersOf(tx: ReadTransaction, { id, nodeId }: Volume): readonly Task[] {
+/** The tasks on the volume's node that have not stopped, also those from before it was converted from a local volume. */
+export function usersOf(tx: ReadTransaction, { id, nodeId, spec }: Volume): readonly Task[] {
   if (nodeId === '') return [];
   return [...tx.tasksOfNode(nodeId)].filter(
-    (task) => isOnNode(task) && task.volumes.some(({ volumeId }) => volumeId === id),
+    (task) => isOnNode(task) && (task.volumes.some(({ volumeId }) => volumeId === id) || (spec !== undefined && mountsLocalVolume(task.spec, spec.name))),
   );
 }
 

@@ -1,6 +1,7 @@
 import test from 'ava';
 import {
   ContainerSpec,
+  ImageDigest,
   Mount,
   MountKind,
   PortConfig,
@@ -138,7 +139,8 @@ test('a task reports the VOLUME paths of its image that have no mount', async (t
   const { configOf } = images;
   images.configOf = (name) => ({ ...configOf(name), volumes: ['/data', '/cache'] });
   await world.begin();
-  world.manager.assign([writer('a', 'data')]);
+  const imageDigests = [ImageDigest.create({ image: 'web:1', digest: `sha256:${'a'.repeat(64)}` })];
+  world.manager.assign([{ ...writer('a', 'data'), imageDigests }]);
   await world.reaches('a', RUNNING);
   t.deepEqual(world.manager.statuses.get('a')?.imageVolumes, ['/cache']);
 });

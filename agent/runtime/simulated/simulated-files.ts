@@ -1,3 +1,5 @@
+import { ClusterError } from '#lib';
+import { TaskVolume } from '#proto';
 import type { HostFiles, TaskFiles, TaskFilesRequest } from '../../host/host-files.ts';
 import type { PayloadFile } from '../../host/payload-files.ts';
 import { SimulatedVolumes } from './simulated-volumes.ts';
@@ -29,12 +31,28 @@ export class SimulatedFiles implements HostFiles {
     return Promise.resolve(`/volumes/${name}/_data`);
   }
 
+  removeVolume(name: string): Promise<void> {
+    this.volumes.delete(name);
+    return Promise.resolve();
+  }
+
+  checkConversion(name: string): Promise<void> {
+    if (this.volumes.has(name)) return Promise.resolve();
+    return Promise.reject(new ClusterError('NOT_FOUND', `the node has no /volumes/${name}/_data`));
+  }
+
+  async convertVolume(name: string, to: Pick<TaskVolume, 'volumeId' | 'epoch'>): Promise<void> {
+    await this.checkConversion(name);
+    this.volumes.delete(name);
+    await this.clusterVolumes.open(TaskVolume.create({ ...to, isNew: true }));
+  }
+
   listVolumes(): Promise<readonly string[]> {
     return Promise.resolve([...this.volumes].toSorted());
   }
 
   hasClusterVolumes(): Promise<boolean> {
-    return Promise.resolve(!this.clusterVolumes.isEmpty);
+    return Promise.resolve(this.clusterVolumes.copies().length > 0);
   }
 
   anonymousVolume(taskId: string, key: string): Promise<string> {

@@ -55,10 +55,6 @@ export class SimulatedVolumes implements ClusterVolumes {
     if (held !== undefined) this.#held.set(volumeId, { ...held, data });
   }
 
-  get isEmpty(): boolean {
-    return this.#held.size === 0;
-  }
-
   /** The data of every copy on the host, or of those of one volume: current, partial or set aside. */
   copies(volumeId?: string): readonly string[] {
     const all = [...[...this.#held].map(([id, held]) => [id, [held]] as const), ...this.#aside];

@@ -4,12 +4,13 @@ import { mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterError, silentLogger } from '#lib';
-import { AgentState } from '#proto';
+import { AgentState, TaskVolume } from '#proto';
 import { fileStorage, hostFiles, requireKnownFormats } from '#agent';
 import { fileKeyStore } from '#agent/network/wireguard/index';
 import { FileKey } from '#manager/keys/keyring-io';
 import { assigned } from '#test/_support/agent-world';
 import { testCipher } from '#test/_support/file-cipher';
+import { poll } from '#test/_support/poll';
 
 async function directory(t: { teardown(fn: () => Promise<void>): void }): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'agent-test-'));
@@ -137,4 +138,27 @@ test('other host users cannot read volumes and task files', async (t) => {
   });
   for (const name of ['volumes', 'tasks'])
     t.is((await stat(join(path, name))).mode & 0o077, 0, name);
+});
+
+test('a local volume becomes a cluster volume with its files, and never replaces one', async (t) => {
+  const path = await directory(t);
+  const files = hostFiles(path, join(path, 'secrets'));
+  const fill = async (text: string): Promise<void> => writeFile(join(await files.volume('db'), 'rows'), text);
+  const volume = TaskVolume.create({ name: 'db', volumeId: 'v1', epoch: 1 });
+  const read = async (): Promise<string> =>
+    readFile(join(await files.clusterVolumes.open(volume, new AbortController().signal), 'rows'), 'utf8');
+  await t.throwsAsync(files.checkConversion('db'), { code: 'NOT_FOUND' });
+  await fill('first');
+  await t.throwsAsync(read(), { code: 'DATA_LOSS' }, 'a task that comes too early waits');
+  await files.convertVolume('db', volume);
+  t.is(await read(), 'first');
+  t.deepEqual(await files.listVolumes(), []);
+  await fill('second');
+  await t.throwsAsync(files.convertVolume('db', volume));
+  t.is(await readFile(join(await files.volume('db'), 'rows'), 'utf8'), 'second');
+  await t.throwsAsync(files.removeVolume('.cluster'), { code: 'INVALID_SPEC' });
+  await files.removeVolume('db');
+  t.deepEqual(await files.listVolumes(), []);
+  await poll('the data is deleted', async () => (await readdir(join(path, 'volumes'))).length === 1);
+  t.is(await read(), 'first');
 });

@@ -51,6 +51,8 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   listVolumes: {},
   getVolume: { ref: 'data' },
   removeVolume: { ref: 'data' },
+  removeLocalVolume: { name: 'data' },
+  convertVolume: { name: 'data' },
   moveVolume: { ref: 'data', nodeRef: 'n1' },
   cancelVolumeMove: { ref: 'data' },
   adoptVolume: { ref: 'data', nodeRef: 'n1' },

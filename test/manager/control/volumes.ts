@@ -62,7 +62,7 @@ test('a mount uses the cluster volume if the volume was created before the servi
   t.is(kindOf(await createService(control, mounting('old', { source: 'shared' }))), VOLUME);
   t.is(
     await refusal(createVolume(control, { name: 'shared' })),
-    'FAILED_PRECONDITION: service old uses shared as a separate volume on each node: choose another name',
+    "FAILED_PRECONDITION: service old uses shared as a separate volume on each node: choose another name, or run 'tsctl volume convert shared'",
   );
   await createVolume(control, { name: 'db' });
   t.is(kindOf(await createService(control, mounting('new', { source: 'db' }))), CLUSTER);

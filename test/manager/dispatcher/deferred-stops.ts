@@ -1,7 +1,7 @@
 /** A task is removed from DNS and load balancing on every host before its own agent gets the stop. */
 import test from 'ava';
 import { Goodbye, Network, NetworkAddress, NetworkSpec, NodeState } from '#proto';
-import { TaskState, TaskStatus } from '#proto';
+import { ContainerSpec, Mount, MountKind, TaskSpec, TaskState, TaskStatus } from '#proto';
 import type { Task } from '#proto';
 import { stopDelayMaxMs } from '#manager/dispatcher/deferred-stops';
 import { makeTestDispatcher } from '#test/_support/dispatcher';
@@ -85,6 +85,17 @@ test('an agent that never confirms delays a stop by at most two seconds', async 
   await own.clock.advance(stopDelayMaxMs - 10);
   t.false(isStopSent(first));
   t.true((await delayOfStop(own, first)) <= 12);
+});
+
+test('the removal of a task that writes to a volume is not deferred', async (t) => {
+  const own = await made();
+  const mounts = [Mount.create({ kind: MountKind.CLUSTER, source: 'db' })];
+  const spec = TaskSpec.create({ containers: [ContainerSpec.create({ mounts })] });
+  await own.store.update((tx) => tx.create('task', { ...runningOn('db', 'n1', ['a']), spec }));
+  const [first, second] = await joined(own);
+  second.isApplying = false;
+  await stop(own, 'db', TaskState.REMOVE);
+  t.true((await delayOfStop(own, first, 'db')) < stopDelayMaxMs / 2);
 });
 
 test('stops of tasks without traffic are not deferred', async (t) => {
