@@ -413,7 +413,9 @@ export class Reconciler {
       const isStarting = isBusy && view.status.state === TaskState.STARTING;
       if (!isStarting && ![...view.containers.values()].some(isRunning)) continue;
       const held = new Set(writtenMountsOf(view.resolvedTask.spec).map(({ source }) => source));
-      const isUnknown = view.task.serviceId === '';
+      // After a restart of the agent, the templates of a running task are not filled in again.
+      const isUnknown =
+        view.task.serviceId === '' || [...held].some((source) => source.includes('{{'));
       const busy = wanted.find(({ source }) => isUnknown || held.has(source));
       if (busy !== undefined) return mountText(busy);
     }

@@ -208,7 +208,11 @@ const volumeCommands: readonly LeafCommand[] = [
     'Use the copy of a volume that a node has',
     () => import('./commands/volume-adopt.ts'),
   ),
-  leaf('convert', 'Make a local volume a cluster volume', () => import('./commands/volume-convert.ts')),
+  leaf(
+    'convert',
+    'Make a local volume a cluster volume',
+    () => import('./commands/volume-convert.ts'),
+  ),
   leaf('backup', 'Back up a volume', () => import('./commands/volume-backup.ts')),
   leaf('restore', 'Restore a volume from a backup', () => import('./commands/volume-restore.ts')),
   leaf('rm', 'Remove one or more volumes', () => import('./commands/volume-rm.ts'), 'remove'),

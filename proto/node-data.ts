@@ -8,7 +8,9 @@ const namedMax = 5;
 export function keepsEarlierData(volume: Volume, node: Node): boolean {
   return (
     volume.oldCopies.some(({ isKept, nodeId }) => isKept && nodeId === node.id) ||
-    (node.description?.volumeReport?.copies ?? []).some(({ volumeId, phase }) => volumeId === volume.id && phase === CopyPhase.SET_ASIDE)
+    (node.description?.volumeReport?.copies ?? []).some(
+      ({ volumeId, phase }) => volumeId === volume.id && phase === CopyPhase.SET_ASIDE,
+    )
   );
 }
 

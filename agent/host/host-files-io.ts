@@ -4,7 +4,12 @@ import { join } from 'node:path';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger } from '#lib';
 import { clusterVolumes } from '../volumes/cluster-volumes-io.ts';
-import { convertLocal, deleteRemoved, removeLocal, requireConvertible } from '../volumes/local-volumes-io.ts';
+import {
+  convertLocal,
+  deleteRemoved,
+  removeLocal,
+  requireConvertible,
+} from '../volumes/local-volumes-io.ts';
 import type { HostFiles } from './host-files.ts';
 import { pathExists } from './mounts-io.ts';
 import { payloadFiles } from './payload-files-io.ts';
@@ -69,10 +74,13 @@ export function hostFiles(
         void deleteRemoved(volumesPath, log);
       }),
 
-    checkConversion: (name) => asRuntimeError(() => requireConvertible(volumePath(name), clusterPath)),
+    checkConversion: (name) =>
+      asRuntimeError(() => requireConvertible(volumePath(name), clusterPath)),
 
     convertVolume: (name, { volumeId, epoch }) =>
-      asRuntimeError(() => convertLocal(volumePath(name), clusterPath, { volumeId: safeName(volumeId), epoch })),
+      asRuntimeError(() =>
+        convertLocal(volumePath(name), clusterPath, { volumeId: safeName(volumeId), epoch }),
+      ),
 
     anonymousVolume: (taskId, key) =>
       asRuntimeError(() =>
@@ -96,8 +104,7 @@ export function hostFiles(
         (await namesIn(volumesPath)).filter((name) => !name.startsWith('.')),
       ),
 
-    hasClusterVolumes: () =>
-      asRuntimeError(async () => (await namesIn(clusterPath)).length > 0),
+    hasClusterVolumes: () => asRuntimeError(async () => (await namesIn(clusterPath)).length > 0),
 
     listTasks: () => asRuntimeError(() => namesIn(tasksPath)),
   };

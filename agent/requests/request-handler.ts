@@ -26,7 +26,13 @@ import { diagnoseNetworks, tracePackets } from './networks.ts';
 import type { NetworkDiagnostics } from './network-diagnostics.ts';
 import { checkRegistryLogin } from './registry-login.ts';
 import { upgrade } from './upgrade.ts';
-import { changeLocalVolume, receiveVolume, sendVolume, storeBackup, uploadVolume } from './volumes.ts';
+import {
+  changeLocalVolume,
+  receiveVolume,
+  sendVolume,
+  storeBackup,
+  uploadVolume,
+} from './volumes.ts';
 
 /** Maximum concurrent requests; more are rejected with LIMIT_EXCEEDED. */
 export const requestsMax = 64;

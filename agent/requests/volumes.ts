@@ -2,7 +2,13 @@
 import { ClusterError } from '#lib';
 import { LocalVolumeAction, VolumeReady, mountsLocalVolume } from '#proto';
 import { WorkSendVolume } from '#proto';
-import type { ObjectStore, WorkLocalVolume, WorkReceiveVolume, WorkStoreBackup, WorkUploadVolume } from '#proto';
+import type {
+  ObjectStore,
+  WorkLocalVolume,
+  WorkReceiveVolume,
+  WorkStoreBackup,
+  WorkUploadVolume,
+} from '#proto';
 import type { StoredObject } from '../object-store/object-store.ts';
 import { isRunning } from '../task/port-steps.ts';
 import { isFinal } from '../task/task-spec.ts';
@@ -68,15 +74,22 @@ export function storeBackup(request: WorkStoreBackup, context: RequestContext): 
   return volumes.storeBackup(request, chunksOf(stream, 'backup'), signal);
 }
 
-export function changeLocalVolume(request: WorkLocalVolume, { files, tasks }: RequestContext): Promise<void> {
+export function changeLocalVolume(
+  request: WorkLocalVolume,
+  { files, tasks }: RequestContext,
+): Promise<void> {
   const { name, action } = request;
   if (action === LocalVolumeAction.CONVERT) return files.convertVolume(name, request);
   if (action !== LocalVolumeAction.REMOVE) return files.checkConversion(name);
   // The managers may have assigned a task since their own check.
   const user = tasks.find(
     ({ resolvedTask, status, containers }) =>
-      mountsLocalVolume(resolvedTask.spec, name) && (!isFinal(status.state) || [...containers.values()].some(isRunning)),
+      mountsLocalVolume(resolvedTask.spec, name) &&
+      (!isFinal(status.state) || [...containers.values()].some(isRunning)),
   );
   if (user === undefined) return files.removeVolume(name);
-  throw new ClusterError('FAILED_PRECONDITION', `volume ${name} is in use by service ${user.task.serviceName}`);
+  throw new ClusterError(
+    'FAILED_PRECONDITION',
+    `volume ${name} is in use by service ${user.task.serviceName}`,
+  );
 }

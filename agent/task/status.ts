@@ -35,11 +35,13 @@ const pathLengthMax = 128;
 /** After a restart of the agent, the images of a running task are not looked up again. */
 function imageVolumesOf({ resolvedTask, images, status }: TaskView): readonly string[] {
   if (images.size === 0) return status.imageVolumes;
-  const paths = containersOf(resolvedTask).filter(({ isInit, isSidecar }) => !isInit || isSidecar).flatMap(({ spec: { image, mounts } }) =>
-    (images.get(image)?.volumes ?? []).filter(
-      (path) => !mounts.some(({ target }) => target === path),
-    ),
-  );
+  const paths = containersOf(resolvedTask)
+    .filter(({ isInit, isSidecar }) => !isInit || isSidecar)
+    .flatMap(({ spec: { image, mounts } }) =>
+      (images.get(image)?.volumes ?? []).filter(
+        (path) => !mounts.some(({ target }) => target === path),
+      ),
+    );
   return [...new Set(paths)].slice(0, imageVolumesMax).map((path) => path.slice(0, pathLengthMax));
 }
 

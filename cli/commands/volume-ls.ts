@@ -29,7 +29,9 @@ interface Listed {
 
 /** One entry for each name, with all nodes that have it. */
 function localVolumes(nodes: readonly Node[]): readonly Listed[] {
-  const all = nodes.flatMap(({ id, description }) => (description?.volumes ?? []).map((name) => ({ id, name })));
+  const all = nodes.flatMap(({ id, description }) =>
+    (description?.volumes ?? []).map((name) => ({ id, name })),
+  );
   return [...Map.groupBy(all, ({ name }) => name)]
     .toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
     .map(([name, holders]) => ({
@@ -48,22 +50,39 @@ export const command: CommandModule = {
         'filter by name=, driver=, node=, label= or scope=cluster|local (repeatable)',
         collect,
       );
-    addListFlags(command, ['tsctl volume ls', 'tsctl volume ls -f node=host1', 'tsctl volume ls -f scope=local']);
+    addListFlags(command, [
+      'tsctl volume ls',
+      'tsctl volume ls -f node=host1',
+      'tsctl volume ls -f scope=local',
+    ]);
     command.action(async (options: Options) => {
       const connection = await cli.connect();
       const volumes = await listVolumes(connection);
       const nodes = await listNodes(connection);
       const hostnames = hostnamesIn(nodes);
       const local = localVolumes(nodes);
-      const all = [...volumes.map((volume): Listed => ({ volume, scope: 'cluster', nodeIds: [volume.nodeId] })), ...local];
+      const all = [
+        ...volumes.map(
+          (volume): Listed => ({ volume, scope: 'cluster', nodeIds: [volume.nodeId] }),
+        ),
+        ...local,
+      ];
       const nowMs = cli.clock.now();
       // Last and only if needed, because scripts read the other columns by position.
       const hasBackups = volumes.some(({ spec }) => spec?.backup !== undefined);
       const hasLocal = local.length > 0;
-      const hostsOf = ({ nodeIds }: Listed): readonly string[] => nodeIds.map((id) => hostnames.get(id) ?? id).toSorted();
+      const hostsOf = ({ nodeIds }: Listed): readonly string[] =>
+        nodeIds.map((id) => hostnames.get(id) ?? id).toSorted();
       const name = ({ volume }: Listed): string => nameOf(volume);
       printList(cli, options, {
-        headers: ['DRIVER', 'VOLUME NAME', 'NODE', 'CREATED', ...(hasBackups ? ['LAST BACKUP'] : []), ...(hasLocal ? ['SCOPE'] : [])],
+        headers: [
+          'DRIVER',
+          'VOLUME NAME',
+          'NODE',
+          'CREATED',
+          ...(hasBackups ? ['LAST BACKUP'] : []),
+          ...(hasLocal ? ['SCOPE'] : []),
+        ],
         items: filtered(all, options.filter, {
           name: (one, value) => name(one).includes(value),
           driver: ({ volume }, value) => volume.spec?.driver === value,
@@ -83,7 +102,9 @@ export const command: CommandModule = {
         id: name,
         name,
         json: ({ volume, scope, nodeIds }) =>
-          scope === 'local' ? { spec: { name: nameOf(volume), driver: 'local' }, scope, nodeIds } : printable(volume).json,
+          scope === 'local'
+            ? { spec: { name: nameOf(volume), driver: 'local' }, scope, nodeIds }
+            : printable(volume).json,
         fields: {
           Name: name,
           // Available even when their columns are hidden.

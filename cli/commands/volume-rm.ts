@@ -17,9 +17,11 @@ async function removeAny(connection: Connection, ref: string): Promise<void> {
     await connection.call(ControlService.removeVolume, { ref });
   } catch (notFound) {
     if (!hasCode(notFound, 'NOT_FOUND')) throw notFound;
-    await connection.call(ControlService.removeLocalVolume, { name: ref }).catch((error: unknown) => {
-      throw hasCode(error, 'NOT_FOUND') || hasCode(error, 'UNIMPLEMENTED') ? notFound : error;
-    });
+    await connection
+      .call(ControlService.removeLocalVolume, { name: ref })
+      .catch((error: unknown) => {
+        throw hasCode(error, 'NOT_FOUND') || hasCode(error, 'UNIMPLEMENTED') ? notFound : error;
+      });
   }
 }
 

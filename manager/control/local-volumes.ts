@@ -41,7 +41,10 @@ const hostOf = (node: Node): string => node.description?.hostname || node.id;
 const refused = (message: string): ClusterError => new ClusterError('FAILED_PRECONDITION', message);
 
 /** The task's spec with the templates filled in as on its node. */
-function specOnNode({ id: taskId, spec, serviceId, serviceName, labels, slot }: Task, node: Node): TaskSpec | undefined {
+function specOnNode(
+  { id: taskId, spec, serviceId, serviceName, labels, slot }: Task,
+  node: Node,
+): TaskSpec | undefined {
   const { hostname = '', platform } = node.description ?? {};
   const facts = { taskId, serviceId, serviceName, serviceLabels: labels, slot };
   return spec && fillValidTemplates(spec, { ...facts, nodeId: node.id, hostname, platform });
@@ -58,17 +61,24 @@ function holdersOf(tx: ReadTransaction, name: string, nodeRef: string): readonly
   const nodes = nodeRef === '' ? [...tx.list('node')] : [findNode(tx, nodeRef)];
   // A node's description may not list a new volume yet.
   const holders = nodes.filter(
-    (node) => node.description?.volumes.includes(name) === true || usersOn(tx, node, name).length > 0,
+    (node) =>
+      node.description?.volumes.includes(name) === true || usersOn(tx, node, name).length > 0,
   );
   if (holders.length > 0) return holders;
   const where = nodeRef === '' ? '' : ` on ${nodeRef}`;
-  throw new ClusterError('NOT_FOUND', `local volume ${name} not found${where}: see 'tsctl volume ls'`);
+  throw new ClusterError(
+    'NOT_FOUND',
+    `local volume ${name} not found${where}: see 'tsctl volume ls'`,
+  );
 }
 
 function requireCapable(node: Node, name: string): void {
   const has = `node ${hostOf(node)} has volume ${name}`;
   if (node.status?.state !== NodeState.READY)
-    throw new ClusterError('UNAVAILABLE', `${has}, and is not ready: start it, or choose another with --node`);
+    throw new ClusterError(
+      'UNAVAILABLE',
+      `${has}, and is not ready: start it, or choose another with --node`,
+    );
   if ((node.description?.storeVersion ?? 0) < 3) throw refused(`${has}: update its tesserad first`);
 }
 
@@ -79,9 +89,12 @@ const servicesUsing = (tx: ReadTransaction, name: string): readonly Service[] =>
 function removableOn(tx: ReadTransaction, name: string, nodeRef: string): readonly Node[] {
   const holders = holdersOf(tx, name, nodeRef);
   const [task] = holders.flatMap((node) => usersOn(tx, node, name));
-  const user = task?.serviceName ?? (nodeRef === '' ? servicesUsing(tx, name)[0]?.spec?.name : undefined);
+  const user =
+    task?.serviceName ?? (nodeRef === '' ? servicesUsing(tx, name)[0]?.spec?.name : undefined);
   if (user !== undefined)
-    throw refused(`volume ${name} is in use by service ${user}: remove the mount or the service first`);
+    throw refused(
+      `volume ${name} is in use by service ${user}: remove the mount or the service first`,
+    );
   for (const node of holders) requireCapable(node, name);
   return holders;
 }
@@ -109,9 +122,13 @@ function sourceOf(tx: ReadTransaction, name: string, nodeRef: string): Node {
   for (const task of usersOn(tx, node, name).filter(isWanted)) {
     const service = tx.get('service', task.serviceId);
     if (!mountsLocalVolume(task.spec, name))
-      throw refused(`service ${task.serviceName} mounts volume ${name} by a template: remove that service first`);
+      throw refused(
+        `service ${task.serviceName} mounts volume ${name} by a template: remove that service first`,
+      );
     if (service !== undefined && isJob(service))
-      throw refused(`job ${task.serviceName} is using volume ${name}: try again when it has finished`);
+      throw refused(
+        `job ${task.serviceName} is using volume ${name}: try again when it has finished`,
+      );
   }
   return node;
 }
@@ -119,10 +136,19 @@ function sourceOf(tx: ReadTransaction, name: string, nodeRef: string): Node {
 function withClusterMounts(spec: ServiceSpec | undefined, name: string): ServiceSpec | undefined {
   if (spec?.task === undefined) return spec;
   const mountOf = (mount: Mount): Mount =>
-    mount.kind === MountKind.VOLUME && mount.source === name ? { ...mount, kind: MountKind.CLUSTER } : mount;
-  const convert = (one: ContainerSpec): ContainerSpec => ({ ...one, mounts: one.mounts.map(mountOf) });
+    mount.kind === MountKind.VOLUME && mount.source === name
+      ? { ...mount, kind: MountKind.CLUSTER }
+      : mount;
+  const convert = (one: ContainerSpec): ContainerSpec => ({
+    ...one,
+    mounts: one.mounts.map(mountOf),
+  });
   const { containers, initContainers } = spec.task;
-  const task = { ...spec.task, containers: containers.map(convert), initContainers: initContainers.map(convert) };
+  const task = {
+    ...spec.task,
+    containers: containers.map(convert),
+    initContainers: initContainers.map(convert),
+  };
   return { ...spec, task };
 }
 
@@ -162,11 +188,19 @@ function convert(tx: WriteTransaction, { id, spec, nodeId }: Conversion, nowMs: 
 }
 
 /** An earlier call may have created the volume and then lost its node. ALREADY_EXISTS for any other volume with the name. */
-function interrupted(tx: ReadTransaction, name: string): { readonly id: string; readonly node: Node } | undefined {
+function interrupted(
+  tx: ReadTransaction,
+  name: string,
+): { readonly id: string; readonly node: Node } | undefined {
   const volume = tx.byName('volume', name);
   if (volume === undefined) return undefined;
   const node = tx.get('node', volume.nodeId);
-  if (node !== undefined && volume.epoch === firstEpoch && isMissing(volume, node) && node.description?.volumes.includes(name) === true)
+  if (
+    node !== undefined &&
+    volume.epoch === firstEpoch &&
+    isMissing(volume, node) &&
+    node.description?.volumes.includes(name) === true
+  )
     return { id: volume.id, node };
   throw new ClusterError('ALREADY_EXISTS', `there is already a cluster volume named ${name}`);
 }
@@ -178,7 +212,9 @@ export function localVolumeHandlers(options: ControlOptions): LocalVolumeHandler
     const localVolume = WorkLocalVolume.create(request);
     const exchange = work.request(node.id, { kind: 'localVolume', localVolume });
     const done = exchange.answers[Symbol.asyncIterator]().next();
-    await withDeadline(clock, nodeDeadlineMs, `node ${hostOf(node)}`, done).finally(() => exchange.cancel());
+    await withDeadline(clock, nodeDeadlineMs, `node ${hostOf(node)}`, done).finally(() =>
+      exchange.cancel(),
+    );
   };
   const begin = async (spec: VolumeSpec, nodeRef: string): Promise<{ id: string; node: Node }> => {
     const node = store.view((tx) => sourceOf(tx, spec.name, nodeRef));
@@ -202,7 +238,8 @@ export function localVolumeHandlers(options: ControlOptions): LocalVolumeHandler
       const spec = checkedVolumeSpec(VolumeSpec.create({ name }));
       await store.readBarrier(signal);
       // The volume is stored first: until the node has renamed the folder, tasks wait for the data.
-      const { id, node } = store.view((tx) => interrupted(tx, name)) ?? (await begin(spec, nodeRef));
+      const { id, node } =
+        store.view((tx) => interrupted(tx, name)) ?? (await begin(spec, nodeRef));
       const request = { name, action: LocalVolumeAction.CONVERT, volumeId: id, epoch: firstEpoch };
       await ask(node, request).catch((error: unknown) => {
         throw new ClusterError(

@@ -276,8 +276,10 @@ export class NetworkFeed {
 
   #stopping(task: Task): void {
     // Another service may take its volume over, and waits only for tasks that the node knows to be stopping.
-    const isHandedOver = ({ source, isShared }: Mount): boolean => !isShared && !source.includes('{{');
-    if (task.desiredState === TaskState.REMOVE && writtenMountsOf(task.spec).some(isHandedOver)) return;
+    const isHandedOver = ({ source, isShared }: Mount): boolean =>
+      !isShared && !source.includes('{{');
+    if (task.desiredState === TaskState.REMOVE && writtenMountsOf(task.spec).some(isHandedOver))
+      return;
     this.#stops.defer(
       task.id,
       task.networks.map(({ networkId }) => networkId),

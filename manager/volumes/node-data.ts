@@ -10,8 +10,7 @@ export function nodeDataOf(tx: ReadTransaction, nodeId: string): NodeData {
     const name = volume.spec?.name ?? volume.id;
     if (volume.isRemoving) continue;
     if (mayHaveData(volume, node)) volumes.push(name);
-    else if (keepsEarlierData(volume, node))
-      keptVolumes.push(name);
+    else if (keepsEarlierData(volume, node)) keptVolumes.push(name);
   }
   const localVolumes = node.description?.volumes ?? [];
   return NodeData.create({ volumes, keptVolumes, localVolumes });

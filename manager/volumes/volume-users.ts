@@ -13,7 +13,10 @@ export const isWaiting = (task: Task): boolean =>
 export function usersOf(tx: ReadTransaction, { id, nodeId, spec }: Volume): readonly Task[] {
   if (nodeId === '') return [];
   return [...tx.tasksOfNode(nodeId)].filter(
-    (task) => isOnNode(task) && (task.volumes.some(({ volumeId }) => volumeId === id) || (spec !== undefined && mountsLocalVolume(task.spec, spec.name))),
+    (task) =>
+      isOnNode(task) &&
+      (task.volumes.some(({ volumeId }) => volumeId === id) ||
+        (spec !== undefined && mountsLocalVolume(task.spec, spec.name))),
   );
 }
 

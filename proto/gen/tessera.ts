@@ -74,6 +74,19 @@ export const VolumeSendModeNames: Readonly<Record<number, string>> = {
 };
 
 
+export const LocalVolumeAction = {
+  CHECK: 0,
+  CONVERT: 1,
+  REMOVE: 2,
+} as const;
+export type LocalVolumeAction = (typeof LocalVolumeAction)[keyof typeof LocalVolumeAction];
+export const LocalVolumeActionNames: Readonly<Record<number, string>> = {
+  0: 'CHECK',
+  1: 'CONVERT',
+  2: 'REMOVE',
+};
+
+
 export const LocalState = {
   INACTIVE: 0,
   PENDING: 1,
@@ -5197,6 +5210,172 @@ export const RemoveVolumeResponse: MessageCodec<RemoveVolumeResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return RemoveVolumeResponse.read(r, r.len);
+  },
+};
+
+export interface RemoveLocalVolumeRequest {
+  readonly name: string;
+  readonly nodeRef: string;
+}
+export const RemoveLocalVolumeRequest: MessageCodec<RemoveLocalVolumeRequest> = {
+  typeName: 'tessera.v1.RemoveLocalVolumeRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'nodeRef', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', nodeRef: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.nodeRef !== '') w.uint32(18).string(m.nodeRef);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveLocalVolumeRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveLocalVolumeRequest.create() as Mutable<RemoveLocalVolumeRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.nodeRef = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveLocalVolumeRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveLocalVolumeRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveLocalVolumeResponse {
+}
+export const RemoveLocalVolumeResponse: MessageCodec<RemoveLocalVolumeResponse> = {
+  typeName: 'tessera.v1.RemoveLocalVolumeResponse',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveLocalVolumeResponse.write, m);
+  },
+  read(r, end) {
+    const m = RemoveLocalVolumeResponse.create() as Mutable<RemoveLocalVolumeResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveLocalVolumeResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveLocalVolumeResponse.read(r, r.len);
+  },
+};
+
+export interface ConvertVolumeRequest {
+  readonly name: string;
+  readonly nodeRef: string;
+}
+export const ConvertVolumeRequest: MessageCodec<ConvertVolumeRequest> = {
+  typeName: 'tessera.v1.ConvertVolumeRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'nodeRef', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', nodeRef: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.nodeRef !== '') w.uint32(18).string(m.nodeRef);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ConvertVolumeRequest.write, m);
+  },
+  read(r, end) {
+    const m = ConvertVolumeRequest.create() as Mutable<ConvertVolumeRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.nodeRef = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ConvertVolumeRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ConvertVolumeRequest.read(r, r.len);
+  },
+};
+
+export interface ConvertVolumeResponse {
+  readonly volume?: Volume | undefined;
+}
+export const ConvertVolumeResponse: MessageCodec<ConvertVolumeResponse> = {
+  typeName: 'tessera.v1.ConvertVolumeResponse',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ConvertVolumeResponse.write, m);
+  },
+  read(r, end) {
+    const m = ConvertVolumeResponse.create() as Mutable<ConvertVolumeResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = Volume.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ConvertVolumeResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ConvertVolumeResponse.read(r, r.len);
   },
 };
 
@@ -10429,6 +10608,7 @@ export interface WorkRequest {
     | { readonly kind: 'receiveVolume'; readonly receiveVolume: WorkReceiveVolume }
     | { readonly kind: 'removeVolume'; readonly removeVolume: WorkRemoveVolume }
     | { readonly kind: 'storeBackup'; readonly storeBackup: WorkStoreBackup }
+    | { readonly kind: 'localVolume'; readonly localVolume: WorkLocalVolume }
     | { readonly kind: 'findBlobs'; readonly findBlobs: WorkFindBlobs }
     | { readonly kind: 'uploadVolume'; readonly uploadVolume: WorkUploadVolume }
     | { readonly kind: 'readStats'; readonly readStats: WorkReadStats }
@@ -10454,6 +10634,7 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'receiveVolume', number: 91, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReceiveVolume as MessageCodec<never> },
     { name: 'removeVolume', number: 92, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkRemoveVolume as MessageCodec<never> },
     { name: 'storeBackup', number: 93, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkStoreBackup as MessageCodec<never> },
+    { name: 'localVolume', number: 99, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkLocalVolume as MessageCodec<never> },
     { name: 'findBlobs', number: 120, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkFindBlobs as MessageCodec<never> },
     { name: 'uploadVolume', number: 160, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkUploadVolume as MessageCodec<never> },
     { name: 'readStats', number: 180, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadStats as MessageCodec<never> },
@@ -10511,6 +10692,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'storeBackup':
         WorkStoreBackup.write(m.kind.storeBackup, w.uint32(746).fork()).ldelim();
+        break;
+      case 'localVolume':
+        WorkLocalVolume.write(m.kind.localVolume, w.uint32(794).fork()).ldelim();
         break;
       case 'findBlobs':
         WorkFindBlobs.write(m.kind.findBlobs, w.uint32(962).fork()).ldelim();
@@ -10584,6 +10768,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 93:
           m.kind = { kind: 'storeBackup', storeBackup: WorkStoreBackup.read(r, r.uint32() + r.pos) };
+          break;
+        case 99:
+          m.kind = { kind: 'localVolume', localVolume: WorkLocalVolume.read(r, r.uint32() + r.pos) };
           break;
         case 120:
           m.kind = { kind: 'findBlobs', findBlobs: WorkFindBlobs.read(r, r.uint32() + r.pos) };
@@ -11635,6 +11822,64 @@ export const WorkRemoveVolume: MessageCodec<WorkRemoveVolume> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return WorkRemoveVolume.read(r, r.len);
+  },
+};
+
+export interface WorkLocalVolume {
+  readonly name: string;
+  readonly action: LocalVolumeAction;
+  readonly volumeId: string;
+  readonly epoch: number;
+}
+export const WorkLocalVolume: MessageCodec<WorkLocalVolume> = {
+  typeName: 'tessera.v1.WorkLocalVolume',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'action', number: 2, type: 'object', shape: 'one', names: LocalVolumeActionNames },
+    { name: 'volumeId', number: 3, type: 'string', shape: 'one' },
+    { name: 'epoch', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', action: 0, volumeId: '', epoch: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.action !== 0) w.uint32(16).int32(m.action);
+    if (m.volumeId !== '') w.uint32(26).string(m.volumeId);
+    if (m.epoch !== 0) w.uint32(32).uint32(m.epoch);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkLocalVolume.write, m);
+  },
+  read(r, end) {
+    const m = WorkLocalVolume.create() as Mutable<WorkLocalVolume>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.action = r.int32() as LocalVolumeAction;
+          break;
+        case 3:
+          m.volumeId = r.string();
+          break;
+        case 4:
+          m.epoch = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkLocalVolume;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkLocalVolume.read(r, r.len);
   },
 };
 
@@ -25347,6 +25592,8 @@ export const ControlService = {
   listVolumes: method('/tessera.v1.Control/ListVolumes', false, false, ListVolumesRequest, ListVolumesResponse),
   getVolume: method('/tessera.v1.Control/GetVolume', false, false, GetVolumeRequest, GetVolumeResponse),
   removeVolume: method('/tessera.v1.Control/RemoveVolume', false, false, RemoveVolumeRequest, RemoveVolumeResponse),
+  removeLocalVolume: method('/tessera.v1.Control/RemoveLocalVolume', false, false, RemoveLocalVolumeRequest, RemoveLocalVolumeResponse),
+  convertVolume: method('/tessera.v1.Control/ConvertVolume', false, false, ConvertVolumeRequest, ConvertVolumeResponse),
   moveVolume: method('/tessera.v1.Control/MoveVolume', false, false, MoveVolumeRequest, MoveVolumeResponse),
   cancelVolumeMove: method('/tessera.v1.Control/CancelVolumeMove', false, false, CancelVolumeMoveRequest, CancelVolumeMoveResponse),
   adoptVolume: method('/tessera.v1.Control/AdoptVolume', false, false, AdoptVolumeRequest, AdoptVolumeResponse),

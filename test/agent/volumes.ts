@@ -133,6 +133,19 @@ for (const how of ['told to stop', 'no longer assigned', 'unknown after a crash'
     t.is(manager.statuses.get('new')?.error, '');
   });
 
+test('after a restart of the agent, a task still waits for the writer of a volume with a template', async (t) => {
+  const world = new AgentWorld();
+  await world.begin();
+  world.manager.assign([writer('old', 'kv-{{.Task.Slot}}')]);
+  await world.reaches('old', RUNNING);
+  await world.clock.advance(5_000);
+  await world.crash();
+  world.manager.assign([writer('new', 'kv-{{.Task.Slot}}')], ['old']);
+  world.restart();
+  await world.until('it starts', () => world.container('new')?.phase === 'running');
+  t.not(world.container('old')?.phase, 'running');
+});
+
 test('a task reports the VOLUME paths of its image that have no mount', async (t) => {
   const world = new AgentWorld();
   const { images } = world.runtime;

@@ -262,11 +262,17 @@ test('drain --wait succeeds only when the data has left too', async (t) => {
 test('a drain counts the copies that only the node knows of', async (t) => {
   const cluster = new Cluster(ACTIVE);
   const copies = [HeldCopy.create({ volumeId: 'v1', phase: CopyPhase.SET_ASIDE })];
-  const description = NodeDescription.create({ hostname: 'host2', volumeReport: VolumeReport.create({ copies }) });
+  const description = NodeDescription.create({
+    hostname: 'host2',
+    volumeReport: VolumeReport.create({ copies }),
+  });
   cluster.node = { ...cluster.node, description };
   const args = ['node', 'drain', 'host2', '--wait', '--timeout', '2s'];
   cluster.volumesAt = () => [volumeOn('host3')];
-  t.regex((await tsctl(cluster.daemon, args)).err, /volume db had before a loss or a restore stays on host2/);
+  t.regex(
+    (await tsctl(cluster.daemon, args)).err,
+    /volume db had before a loss or a restore stays on host2/,
+  );
 });
 
 test('a drain names the data that does not follow its task', async (t) => {

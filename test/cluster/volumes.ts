@@ -28,7 +28,10 @@ test('long: a local volume is listed, converted and removed, and a node does not
   await listed(/db +host2,host3 /);
   await tsctl('service update -d --update-monitor 1ms --constraint-rm node.hostname!=host2 db');
   t.regex((await tsctl('volume rm db')).stderr, /volume db is in use by service db/);
-  t.regex((await tsctl('volume convert db')).stderr, /host\d, host\d each have their own volume db/);
+  t.regex(
+    (await tsctl('volume convert db')).stderr,
+    /host\d, host\d each have their own volume db/,
+  );
 
   await poll('converted', async () => (await tsctl('volume convert --node host2 db')).code === 0);
   await lab.awaitRunning('db', 1, { hosts: ['host2'] });
@@ -38,7 +41,10 @@ test('long: a local volume is listed, converted and removed, and a node does not
   await listed(/CREATED\nlocal +db +host2 .*ago\n$/);
 
   const refused = await tsctl('leave', 'host2');
-  t.regex(refused.stderr, /Only this node has the data of volume db: run 'tsctl node drain --wait /);
+  t.regex(
+    refused.stderr,
+    /Only this node has the data of volume db: run 'tsctl node drain --wait /,
+  );
   t.is(refused.code, 1);
   t.regex((await tsctl('node drain --wait host2')).stdout, /host2: empty\n$/);
   t.like(await tsctl('leave', 'host2'), { code: 0, stderr: '' });

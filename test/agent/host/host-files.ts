@@ -143,10 +143,14 @@ test('other host users cannot read volumes and task files', async (t) => {
 test('a local volume becomes a cluster volume with its files, and never replaces one', async (t) => {
   const path = await directory(t);
   const files = hostFiles(path, join(path, 'secrets'));
-  const fill = async (text: string): Promise<void> => writeFile(join(await files.volume('db'), 'rows'), text);
+  const fill = async (text: string): Promise<void> =>
+    writeFile(join(await files.volume('db'), 'rows'), text);
   const volume = TaskVolume.create({ name: 'db', volumeId: 'v1', epoch: 1 });
   const read = async (): Promise<string> =>
-    readFile(join(await files.clusterVolumes.open(volume, new AbortController().signal), 'rows'), 'utf8');
+    readFile(
+      join(await files.clusterVolumes.open(volume, new AbortController().signal), 'rows'),
+      'utf8',
+    );
   await t.throwsAsync(files.checkConversion('db'), { code: 'NOT_FOUND' });
   await fill('first');
   await t.throwsAsync(read(), { code: 'DATA_LOSS' }, 'a task that comes too early waits');
@@ -159,6 +163,9 @@ test('a local volume becomes a cluster volume with its files, and never replaces
   await t.throwsAsync(files.removeVolume('.cluster'), { code: 'INVALID_SPEC' });
   await files.removeVolume('db');
   t.deepEqual(await files.listVolumes(), []);
-  await poll('the data is deleted', async () => (await readdir(join(path, 'volumes'))).length === 1);
+  await poll(
+    'the data is deleted',
+    async () => (await readdir(join(path, 'volumes'))).length === 1,
+  );
   t.is(await read(), 'first');
 });
