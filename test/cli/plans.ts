@@ -26,7 +26,14 @@ async function aClient(): Promise<Client> {
   await answered(own, own.control.createService({ spec, isImageUnresolved: true }, aCall()));
   await own.world.clock.advance(30_000);
   const daemon = new FakeDaemon();
-  const names = ['getService', 'getStack', 'deployStack', 'planChanges', 'applyPlan'] as const;
+  const names = [
+    'getService',
+    'listTasks',
+    'getStack',
+    'deployStack',
+    'planChanges',
+    'applyPlan',
+  ] as const;
   for (const name of names)
     daemon.on(ControlService[name] as Method<never, never>, (request) => {
       const handler = own.control[name] as (request: unknown, context: unknown) => unknown;

@@ -18,6 +18,7 @@ const open = {
     'CertificateAuthority/IssueCertificate',
     'CertificateAuthority/RenewCertificate',
     'Dispatcher/FindBlob',
+    'Dispatcher/GetNodeData',
     'Dispatcher/Session',
     'Dispatcher/Work',
   ],

@@ -70,7 +70,9 @@ async function open(t: ExecutionContext, options: TinyRegistryOptions = {}) {
     const streamId = JSON.stringify([digest, request.offset]);
     const hello = StreamHello.create({ streamId, peerNodeId: found.nodeId });
     const loadedAtMs = loadedOn.size > 0 ? 7 : 0;
-    return FindBlobResponse.create({ hello, patienceMs: 300, loadedAtMs });
+    // A good node must not be given up, however busy the machine is.
+    const patienceMs = behaviours.get(found.nodeId) === 'good' ? 30_000 : 300;
+    return FindBlobResponse.create({ hello, patienceMs, loadedAtMs });
   };
   const connect = async (_address: string, hello: StreamHello): Promise<NodeStream> => {
     const node = nodes.get(hello.peerNodeId);

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { ClusterError } from '#lib';
-import { TaskState } from '#proto';
+import { RestartCondition, RestartPolicy, TaskSpec, TaskState } from '#proto';
 import { AgentWorld, assigned } from '#test/_support/agent-world';
 
 test("heartbeats are sent slightly more often than the manager's period requires", async (t) => {
@@ -142,7 +142,10 @@ test('after 10 s without a session the agent reports why, until it has one again
 test('no status is sent before the full set of assignments is applied', async (t) => {
   const world = new AgentWorld();
   await world.begin();
-  world.manager.assign([assigned('t1')]);
+  // Otherwise the node restarts the task while it has no session.
+  const restart = RestartPolicy.create({ condition: RestartCondition.NONE });
+  const task = assigned('t1');
+  world.manager.assign([{ ...task, spec: TaskSpec.create({ ...task.spec, restart }) }]);
   await world.reaches('t1', TaskState.RUNNING);
   world.manager.isWelcoming = false;
   world.manager.disconnect();
