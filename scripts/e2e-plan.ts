@@ -38,6 +38,7 @@ const longest: readonly string[] = [
   ...gate,
   'runtime-versions',
   'charts',
+  'postgres',
   'service-commands',
   'encrypted-overlay',
   'doctor-network',

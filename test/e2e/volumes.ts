@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
 import type { TestFn } from 'ava';
-import { attempt } from '#test/_support/command';
 import { Lab, labsRoot, registerLabCleanup } from '#test/_support/lab';
 import { LabFaults } from '#test/_support/lab-faults';
 import { poll } from '#test/_support/poll';
-import { dataFolder, postgresArchive, programs } from '#test/_support/postgres-image';
+import { dataFolder, postgresArchive } from '#test/_support/postgres-image';
+import { Writer, createTable, missingRows, publishedAddress } from '#test/_support/postgres-writer';
 
 const test = anyTest as TestFn<Record<string, never>>;
 let lab: Lab;
@@ -18,57 +18,15 @@ test.before('a lab of three hosts with the PostgreSQL image', async () => {
   const archive = join(labsRoot, lab.name, 'postgres.tar');
   writeFileSync(archive, await postgresArchive('postgres:local'));
   await lab.tsctl(['image', 'load', archive]);
-  const text = await lab.exec('host1', ['ip', '-4', '-br', 'addr', 'show', 'eth0']);
-  address = /(\d+\.\d+\.\d+\.\d+)/.exec(text)?.[1] ?? '';
+  address = await publishedAddress(lab);
 });
 
 registerLabCleanup(test, () => lab);
-
-/** Runs one statement in a new session; undefined if it was not acknowledged. */
-async function sql(statement: string): Promise<string | undefined> {
-  const options = ['-h', address, '-U', 'postgres', '-d', 'postgres', '-qAtc', statement];
-  const env = { ...process.env, PGCONNECT_TIMEOUT: '2' };
-  const result = await attempt([join(programs, 'psql'), ...options], { env, deadlineMs: 10_000 });
-  return result.code === 0 ? result.stdout.trim() : undefined;
-}
 
 const hostOf = async (): Promise<string> => {
   const [task] = await lab.awaitRunning('db', 1);
   return task?.host ?? '';
 };
-
-/** Inserts numbers sequentially until `stop`. */
-class Writer {
-  readonly acknowledged: number[] = [];
-  longestGapMs = 0;
-  #isStopped = false;
-  readonly #done: Promise<void>;
-
-  constructor(first: number) {
-    this.#done = this.#write(first);
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    await this.#done;
-  }
-
-  async #write(first: number): Promise<void> {
-    let lastMs = performance.now();
-    for (let number = first; !this.#isStopped; number++) {
-      if ((await sql(`insert into rows values (${number})`)) === undefined) continue;
-      this.acknowledged.push(number);
-      this.longestGapMs = Math.max(this.longestGapMs, performance.now() - lastMs);
-      lastMs = performance.now();
-    }
-  }
-}
-
-async function missing(numbers: readonly number[]): Promise<readonly number[]> {
-  const text = await poll('the rows are read', () => sql('select n from rows'));
-  const present = new Set(text.split('\n').map(Number));
-  return numbers.filter((number) => !present.has(number));
-}
 
 test.serial('node drain moves the database with every acknowledged row', async (t) => {
   await lab.tsctl(['volume', 'create', 'db']);
@@ -77,21 +35,16 @@ test.serial('node drain moves the database with every acknowledged row', async (
     ...['--constraint', 'node.hostname!=host1', '--mount', `source=db,target=${dataFolder}`],
     'postgres:local',
   ]);
-  await poll('the database answers', () => sql('create table if not exists rows (n int)'), {
-    deadlineMs: 60_000,
-  });
+  await createTable(address);
   const before = await hostOf();
-  const writer = new Writer(1);
+  const writer = new Writer(address, 1);
   t.teardown(() => writer.stop());
-  await poll('rows are written', () => Promise.resolve(writer.acknowledged.length > 20));
+  await writer.awaitMore(20);
   await lab.tsctl(['node', 'drain', before], { deadlineMs: 120_000 });
   await poll('the database has moved', async () => (await hostOf()) !== before);
-  const { length } = writer.acknowledged;
-  await poll('rows are written again', () =>
-    Promise.resolve(writer.acknowledged.length > length + 5),
-  );
+  await writer.awaitMore(5);
   await writer.stop();
-  t.deepEqual(await missing(writer.acknowledged), []);
+  t.deepEqual(await missingRows(address, writer.acknowledged), []);
   t.log(`${writer.acknowledged.length} rows, longest gap ${Math.round(writer.longestGapMs)} ms`);
   await lab.tsctl(['node', 'uncordon', before]);
 });
@@ -100,9 +53,9 @@ test.serial(
   'after the loss of its host the database waits, and is restored from a backup',
   async (t) => {
     const archive = join(labsRoot, lab.name, 'db.tar.gz');
-    const writer = new Writer(100_000);
+    const writer = new Writer(address, 100_000);
     t.teardown(() => writer.stop());
-    await poll('rows are written', () => Promise.resolve(writer.acknowledged.length > 5));
+    await writer.awaitMore(5);
     const saved = [...writer.acknowledged];
     await lab.tsctl(['volume', 'backup', 'db', archive], { deadlineMs: 60_000 });
     await writer.stop();
@@ -115,6 +68,6 @@ test.serial(
     t.regex(reason, new RegExp(`volume db .*${host}`));
     t.log(reason);
     await lab.tsctl(['volume', 'restore', 'db', archive], { deadlineMs: 60_000 });
-    t.deepEqual(await missing(saved), []);
+    t.deepEqual(await missingRows(address, saved), []);
   },
 );
