@@ -14,6 +14,7 @@ import { orchestratorMutants } from './orchestrator.ts';
 import { replicationMutants } from './replication.ts';
 import { schedulingMutants } from './scheduling.ts';
 import { storeMutants } from './store.ts';
+import { volumeMutants } from './volumes.ts';
 
 export const mutants: readonly Mutant[] = [
   ...electionMutants,
@@ -30,4 +31,5 @@ export const mutants: readonly Mutant[] = [
   ...encryptionMutants,
   ...schedulingMutants,
   ...dispatcherMutants,
+  ...volumeMutants,
 ];

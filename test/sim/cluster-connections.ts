@@ -33,6 +33,15 @@ export interface Hosts {
   byAddress(address: string): SimEndpoint | undefined;
 }
 
+interface WorkStreams {
+  openWork(
+    host: SimEndpoint,
+    process: SimProcess,
+    leader: SimEndpoint,
+    signal: AbortSignal,
+  ): WorkStream;
+}
+
 export function callerContext(
   host: SimEndpoint,
   signal = new AbortController().signal,
@@ -51,8 +60,18 @@ export class SimManagerClient implements ManagerClient {
   readonly #process: SimProcess;
   readonly #hosts: Hosts;
   readonly #addresses: ManagerAddresses;
+  readonly #work: WorkStreams | undefined;
+  /** The manager of the latest session. */
+  #target: SimEndpoint | undefined;
 
-  constructor(host: SimEndpoint, process: SimProcess, hosts: Hosts, addresses: ManagerAddresses) {
+  constructor(
+    host: SimEndpoint,
+    process: SimProcess,
+    hosts: Hosts,
+    addresses: ManagerAddresses,
+    work?: WorkStreams,
+  ) {
+    this.#work = work;
     this.#host = host;
     this.#process = process;
     this.#hosts = hosts;
@@ -62,6 +81,7 @@ export class SimManagerClient implements ManagerClient {
   openSession(handlers: SessionHandlers): SessionStream {
     const address = this.#addresses.pick();
     const target = this.#hosts.byAddress(address);
+    this.#target = target;
     const stream = this.#host.network.open(this.#host.id, target?.id ?? address);
     const requests = new Channel<AgentMessage>(queueMax);
     let isClosed = false;
@@ -98,8 +118,10 @@ export class SimManagerClient implements ManagerClient {
 
   readonly #receivers = new WeakMap<SimStream, (message: ManagerMessage) => void>();
 
-  openWork(_signal: AbortSignal): WorkStream {
-    throw new ClusterError('UNIMPLEMENTED', 'not simulated');
+  openWork(signal: AbortSignal): WorkStream {
+    if (this.#work === undefined || this.#target === undefined)
+      throw new ClusterError('UNIMPLEMENTED', 'not simulated');
+    return this.#work.openWork(this.#host, this.#process, this.#target, signal);
   }
 
   /** The manager's side of the stream. */

@@ -3,12 +3,10 @@ import type { Service, Task, TaskSpec } from '#proto';
 import { areSameDigests } from '#manager/images/service-digests';
 import { stateOf } from './cluster-checker.ts';
 import type { ClusterChecker } from './cluster-checker.ts';
+import { historyLimit } from './cluster-host.ts';
 import type { SimHost } from './cluster-host.ts';
 import { wrongJob } from './cluster-jobs.ts';
 import { wrongView } from './cluster-networks.ts';
-
-/** Finished tasks kept per slot. */
-export const historyLimit = 3;
 
 /** Whether all these hosts are ready according to the managers. */
 export function areReady(checker: ClusterChecker, hosts: readonly SimHost[]): boolean {

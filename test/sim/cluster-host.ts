@@ -1,7 +1,8 @@
 import { packBackup } from '#proto/backup-io';
 import { silentLogger, silentMetrics } from '#lib';
 import type { Random } from '#lib';
-import { NodeDescription } from '#proto';
+import { Cluster, ClusterSpec, Node, NodeDescription, NodeRole, NodeSpec } from '#proto';
+import { NodeStatus, RootCa } from '#proto';
 import {
   Agent,
   ManagerAddresses,
@@ -21,9 +22,31 @@ import { SlowConsumer } from './cluster-networks.ts';
 import { SimManagerClient, simMembershipClient, simTransport } from './cluster-connections.ts';
 import type { Hosts } from './cluster-connections.ts';
 import type { ClusterNetwork } from './cluster-network.ts';
+import type { NodeStreams } from './node-streams.ts';
 import { SimProcess, guardPort } from './sim-process.ts';
 
 export const clusterId = 'cluster1';
+
+/** Finished tasks kept per slot. */
+export const historyLimit = 3;
+
+export function joinedNode(id: string, isManager: boolean): Node {
+  const role = isManager ? NodeRole.MANAGER : NodeRole.WORKER;
+  return Node.create({ id, spec: NodeSpec.create({ role }), role, status: NodeStatus.create() });
+}
+
+export function firstObjects(nodeId: string): InitialObjects {
+  const spec = ClusterSpec.create({
+    name: 'default',
+    heartbeatPeriodMs: 1_000,
+    taskHistoryLimit: historyLimit,
+  });
+  const rootCa = RootCa.create({ digest: 'd' });
+  return {
+    cluster: Cluster.create({ id: clusterId, spec, rootCa }),
+    node: joinedNode(nodeId, true),
+  };
+}
 
 /** Certificates are not simulated. */
 const noSigner: CertificateSigner = {
@@ -41,6 +64,12 @@ export interface HostOptions {
   readonly hosts: Hosts;
   /** Set on the host that creates the cluster. */
   readonly first: InitialObjects | undefined;
+  /** The state of a backup, for the first start of that host. */
+  readonly seed?: ManagerOptions['seed'];
+  /** Default: its id. */
+  readonly hostname?: string;
+  /** Without it, the agent cannot answer work requests or serve streams. */
+  readonly streams?: NodeStreams;
   readonly managerAddresses: readonly string[];
   /** Whether it accepts tasks; default true. */
   readonly hasAgent?: boolean;
@@ -85,7 +114,7 @@ export class SimHost {
     this.#options = options;
     this.id = id;
     this.isManager = options.isManager;
-    this.address = `${id}:7377`;
+    this.address = `${options.hostname ?? id}:7377`;
     this.clock = clock;
     this.network = options.network;
     this.runtime = new SimulatedRuntime({ clock, random: random.fork('runtime') });
@@ -168,6 +197,7 @@ export class SimHost {
       log: silentLogger,
       metrics: silentMetrics,
       first,
+      seed: this.#boots === 1 ? this.#options.seed : undefined,
       peers: managerAddresses,
       disk: (name) => guardPort(this.#disks[name], process),
       transport: (addressOf) => simTransport(this, process, hosts, addressOf),
@@ -188,6 +218,7 @@ export class SimHost {
   #startAgent(process: SimProcess, random: Random): void {
     const addresses = new ManagerAddresses(this.#addresses, random.fork('addresses'));
     this.consumer = new SlowConsumer(process.clock, random.fork('consumer'));
+    const { hosts, streams, hostname = this.id } = this.#options;
     this.agent = new Agent({
       nodeId: this.id,
       address: this.id,
@@ -197,7 +228,8 @@ export class SimHost {
       networkConsumers: [this.consumer],
       files: this.files,
       storage: this.storage,
-      managerClient: new SimManagerClient(this, process, this.#options.hosts, addresses),
+      managerClient: new SimManagerClient(this, process, hosts, addresses, streams),
+      ...(streams && { connectStream: (_, hello) => streams.connect(this, process, hello) }),
       clock: process.clock,
       random,
       log: silentLogger,
@@ -205,7 +237,7 @@ export class SimHost {
       describe: async () => {
         const info = await this.runtime.info(new AbortController().signal);
         const { platform, resources } = info;
-        return NodeDescription.create({ hostname: this.id, platform, resources, storeVersion });
+        return NodeDescription.create({ hostname, platform, resources, storeVersion });
       },
       onSession: ({ managerAddresses }) => {
         if (managerAddresses.length > 0) this.#addresses = managerAddresses;

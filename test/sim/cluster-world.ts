@@ -5,13 +5,12 @@
 import type { Random } from '#lib';
 import { ClusterError, seededRandom } from '#lib';
 import type { Subscription } from '#manager';
-import { Cluster, ClusterSpec, Node, NodeRole, NodeSpec, NodeStatus } from '#proto';
-import { RootCa, ServiceSpec } from '#proto';
+import { ServiceSpec } from '#proto';
 import { VirtualClock } from '#test/_support/virtual-clock';
 import { ClusterChecker } from './cluster-checker.ts';
-import { ClusterGoal, areReady, historyLimit } from './cluster-goal.ts';
+import { ClusterGoal, areReady } from './cluster-goal.ts';
 import { checkRunCount } from './cluster-jobs.ts';
-import { SimHost, clusterId } from './cluster-host.ts';
+import { SimHost, firstObjects, joinedNode } from './cluster-host.ts';
 import { newNetworks } from './cluster-networks.ts';
 import { Nemesis } from './cluster-nemesis.ts';
 import { ReadinessTruth } from './cluster-readiness.ts';
@@ -342,24 +341,6 @@ function shapeOf(spec: ServiceSpec | undefined): ServiceSpec {
     labels: { image },
     ...(spec?.mode === undefined ? {} : { mode: spec.mode }),
   });
-}
-
-function joinedNode(id: string, isManager: boolean): Node {
-  const role = isManager ? NodeRole.MANAGER : NodeRole.WORKER;
-  return Node.create({ id, spec: NodeSpec.create({ role }), role, status: NodeStatus.create() });
-}
-
-function firstObjects(nodeId: string): { readonly cluster: Cluster; readonly node: Node } {
-  const spec = ClusterSpec.create({
-    name: 'default',
-    heartbeatPeriodMs: 1_000,
-    taskHistoryLimit: historyLimit,
-  });
-  const rootCa = RootCa.create({ digest: 'd' });
-  return {
-    cluster: Cluster.create({ id: clusterId, spec, rootCa }),
-    node: joinedNode(nodeId, true),
-  };
 }
 
 export const clusterWorld: PlanContext = {

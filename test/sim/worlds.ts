@@ -5,6 +5,7 @@ export const worlds: Readonly<Record<string, () => Promise<PlanContext>>> = {
   raft: async () => (await import('./raft-world.ts')).raftWorld,
   cluster: async () => (await import('./cluster-world.ts')).clusterWorld,
   stacks: async () => (await import('./cluster-world.ts')).stacksWorld,
+  volumes: async () => (await import('./volumes-world.ts')).volumesWorld,
   control: async () => (await import('./control-world.ts')).controlWorld,
   'mixed-control': async () => (await import('./control-world.ts')).mixedControlWorld(),
   'mixed-cluster': async () => (await import('./cluster-world.ts')).mixedClusterWorld(),
