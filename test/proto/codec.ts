@@ -65,6 +65,7 @@ test('a key that would reach the prototype is dropped', (t) => {
 test('JSON output has enum names and omits empty fields', (t) => {
   t.deepEqual(wire.toJson(wire.Task, wire.Task.create({ id: 'a', desiredState: 512 })), {
     id: 'a',
+    isLost: false,
     jobFailures: 0,
     jobRun: 0,
     slot: 0,
