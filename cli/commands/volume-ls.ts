@@ -44,7 +44,10 @@ function localVolumes(nodes: readonly Node[]): readonly Listed[] {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .description('Lists cluster volumes, then the local volumes of all nodes.')
+      .description(
+        'Lists cluster volumes, then the local volumes of all nodes. With --quiet or --format, local volumes are ' +
+          'listed only with --filter scope=local.',
+      )
       .option(
         '-f, --filter <key=value>',
         'filter by name=, driver=, node=, label= or scope=cluster|local (repeatable)',
@@ -60,7 +63,10 @@ export const command: CommandModule = {
       const volumes = await listVolumes(connection);
       const nodes = await listNodes(connection);
       const hostnames = hostnamesIn(nodes);
-      const local = localVolumes(nodes);
+      // Scripts pass the names to commands for cluster volumes.
+      const isForScript = options.quiet === true || options.format !== undefined;
+      const isAsked = options.filter?.includes('scope=local') === true;
+      const local = isForScript && !isAsked ? [] : localVolumes(nodes);
       const all = [
         ...volumes.map(
           (volume): Listed => ({ volume, scope: 'cluster', nodeIds: [volume.nodeId] }),

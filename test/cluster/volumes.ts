@@ -27,7 +27,10 @@ test('long: a local volume is listed, converted and removed, and a node does not
   );
   await listed(/db +host2,host3 /);
   await tsctl('service update -d --update-monitor 1ms --constraint-rm node.hostname!=host2 db');
-  t.regex((await tsctl('volume rm db')).stderr, /volume db is in use by service db/);
+  t.is((await tsctl('volume ls -q')).stdout, '');
+  t.is((await tsctl('volume ls -q -f scope=local')).stdout, 'db\n');
+  t.regex((await tsctl('volume rm db')).stderr, /not found.*add --local or --node/);
+  t.regex((await tsctl('volume rm --local db')).stderr, /volume db is in use by service db/);
   t.regex(
     (await tsctl('volume convert db')).stderr,
     /host\d, host\d each have their own volume db/,
