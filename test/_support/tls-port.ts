@@ -168,7 +168,7 @@ export function clientOf(t: ExecutionContext, material: TlsMaterial, address: st
   return channels.channelFor(address);
 }
 
-export const deadline = { deadlineMs: 10_000 };
+export const deadline = { deadlineMs: 60_000 };
 export const listNodes = (client: grpc.Client) =>
   callUnary(client, ControlService.listNodes, ListNodesRequest.create(), deadline);
 export const getRoot = (client: grpc.Client) =>

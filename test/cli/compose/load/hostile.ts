@@ -34,7 +34,7 @@ const cases: Readonly<Record<string, readonly [files: Readonly<Record<string, st
       {
         'compose.yaml': `x-0: &a0 a\n${lines(40, (at) => `x-${at + 1}: &a${at + 1} ${'['.repeat(90)}*a${at}${']'.repeat(90)}`)}`,
       },
-      /^compose.yaml:3:\d+: more than 100 levels of nesting/,
+      /^compose.yaml:3:\d+: alias \*a1: more than 100 levels of nesting/,
     ],
     'lists in one line': [{ 'compose.yaml': '- '.repeat(500_000) }, /:1:201: more than 100 levels/],
     'many comments': [{ 'compose.yaml': '#\n'.repeat(500_000) }, /file is too large/],
