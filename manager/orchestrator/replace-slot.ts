@@ -1,12 +1,12 @@
 import { TaskState, UpdateOrder } from '#proto';
-import type { Service } from '#proto';
+import type { Service, Task } from '#proto';
 import { newTask, runNow } from './new-task.ts';
 import { stepOf } from './plan.ts';
 import type { Change, Step, PlanContext } from './plan.ts';
 import { desire, isSoleWriter, mayStillRun } from './plan-slot.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
-import { isWanted } from '../tasks/task-state.ts';
+import { isWanted, stateOf } from '../tasks/task-state.ts';
 
 export interface Replacement {
   readonly order: UpdateOrder;
@@ -17,6 +17,9 @@ export interface Replacement {
   /** Set when the slot moves to another node. */
   readonly movedFromNodeId?: string;
 }
+
+/** The scheduler may give it a node between the plan and its write. */
+const mayBeAssigned = (task: Task): boolean => isWanted(task) && stateOf(task) < TaskState.ASSIGNED;
 
 /**
  * Replaces the task of a slot: stop-first stops the old one before the new one starts, start-first
@@ -35,8 +38,8 @@ export function replaceSlot(
     ? []
     : members.filter(isWanted).map((task) => desire(task, TaskState.SHUTDOWN, message));
   const isAtMostOne = service.spec?.task?.isAtMostOne === true;
-  const mustWait =
-    !isStartFirst && (isAtMostOne || members.some((task) => mayStillRun(context, task)));
+  const isInTheWay = (task: Task): boolean => mayBeAssigned(task) || mayStillRun(context, task);
+  const mustWait = !isStartFirst && (isAtMostOne || members.some(isInTheWay));
   const desiredState = mustWait ? TaskState.READY : TaskState.RUNNING;
   const created = newTask(context, service, slot, { ...runNow, desiredState, restartCount });
   const task = movedFromNodeId === '' ? created : { ...created, movedFromNodeId };

@@ -137,6 +137,20 @@ test('the next task of a slot gets its addresses, after a failure and an update'
   t.deepEqual(faults, []);
 });
 
+test('a slot keeps its address if an update meets the restart of its task at any step', async (t) => {
+  for (let afterMs = 0; afterMs <= 80; afterMs += 5) {
+    const world = await worldOf(1, ['ov'], {}, { commitDelayMs: 10 });
+    await world.createService(ordered(1));
+    await world.untilRunning('db', 1);
+    const first = addressesOf(world);
+    await world.endTask(inSlot(world, 1).id, TaskState.FAILED);
+    await world.clock.advance(afterMs);
+    await update(world);
+    await untilUpdated(world, 1);
+    t.deepEqual(addressesOf(world), first, `updated after ${afterMs} ms`);
+  }
+});
+
 test('the replacement of a task on a lost node gets its address', async (t) => {
   const world = await worldOf(3);
   const faults: string[] = [];
