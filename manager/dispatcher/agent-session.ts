@@ -30,6 +30,11 @@ export interface SessionPeer {
   readonly address: string;
 }
 
+/** An agent gives up a session after this many heartbeat periods without an answer. */
+const silentPeriodsMax = 2.5;
+/** It restarts no task within a shorter silence than this. */
+const silenceMinMs: Ms = 5_000;
+
 function isSameNode(a: Node | undefined, b: Node): boolean {
   if (a === undefined || a.role !== b.role) return false;
   const bytes = (node: Node): Uint8Array => NodeSpec.encode(node.spec ?? NodeSpec.create());
@@ -51,6 +56,8 @@ export class AgentSession implements StatusSource {
   readonly #heartbeats = new NumberedHeartbeats();
   #sentNode: Node | undefined;
   #periodMs: Ms = 0;
+  #heard: { readonly atMs: Ms; readonly periodMs: Ms } | undefined;
+  #isExpired = false;
 
   constructor(id: string, peer: SessionPeer, link: SessionLink, networks: NetworkFeed) {
     this.id = id;
@@ -75,6 +82,24 @@ export class AgentSession implements StatusSource {
 
   get periodMs(): Ms {
     return this.#periodMs;
+  }
+
+  /**
+   * Whether nothing was read for so long that the agent has given the session up, as when this process was stalled.
+   * Reports that are still unread may be outdated: the node may have restarted a task that they say has failed.
+   */
+  get isExpired(): boolean {
+    return this.#isExpired;
+  }
+
+  /** The agent is heard from at this time of the monotonic clock. */
+  heard(atMs: Ms): void {
+    if (this.#state !== 'active') return;
+    const last = this.#heard;
+    this.#heard = { atMs, periodMs: this.#periodMs };
+    if (last === undefined) return;
+    const periodMs = Math.max(last.periodMs, this.#periodMs);
+    this.#isExpired ||= atMs - last.atMs > Math.max(silenceMinMs, silentPeriodsMax * periodMs);
   }
 
   registering(): void {

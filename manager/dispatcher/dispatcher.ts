@@ -152,6 +152,7 @@ export class Dispatcher {
   #receive(session: AgentSession, { body }: AgentMessage): void {
     if (session.isClosed || !this.isRunning) return;
     if (this.#sessions.get(session.nodeId) === session) this.#liveness.seen(session.nodeId);
+    session.heard(this.#options.clock.monotonic());
     if (body?.kind === 'hello') {
       if (session.isNew) this.#hello(session, body.hello);
       return;
@@ -167,8 +168,10 @@ export class Dispatcher {
         break;
       case 'statuses': {
         const fault = batchFault(body.statuses);
-        if (fault === undefined) this.#statuses?.add(session, body.statuses);
-        else this.#refuse(session, 'too_large', 'INVALID_ARGUMENT', fault);
+        if (fault !== undefined) this.#refuse(session, 'too_large', 'INVALID_ARGUMENT', fault);
+        else if (session.isExpired)
+          this.#refuse(session, 'expired', 'UNAVAILABLE', 'the session was silent for too long');
+        else this.#statuses?.add(session, body.statuses);
         break;
       }
       case 'description':
@@ -236,6 +239,7 @@ export class Dispatcher {
         const node = requireMember(tx, nodeId);
         session.activate(tx, node, this.#shared, this.#shared.jitteredPeriodMs(random));
       });
+      session.heard(clock.monotonic());
       this.#liveness.setGrace(nodeId, this.#shared.graceMs);
       this.#options.work.nodeConnected(nodeId, session.sender, hello.streamKinds);
       reportedImages?.await(nodeId, clock.monotonic());

@@ -1,6 +1,7 @@
 import test from 'ava';
 import {
   ContainerStatus,
+  Heartbeat,
   HeldImage,
   HeldImages,
   NodeDescription,
@@ -74,6 +75,24 @@ test('a report is accepted once it is durable', async (t) => {
   await own.clock.advance(20);
   t.deepEqual(agent.accepted, [1]);
   t.like(statusOf(own, 'a'), { state: RUNNING, message: 'started', address: '10.1.0.2' });
+});
+
+test('a report from a session that its agent has given up is not stored', async (t) => {
+  const own = await withTasks(['a'], { heartbeatPeriodMs: 10_000 });
+  const agent = await own.join('n1');
+  agent.silence();
+  await own.clock.advance(20_000);
+  agent.report('a', RUNNING);
+  // What a stalled manager finds in the socket.
+  await own.clock.advance(28_000);
+  t.true(agent.isOpen);
+  agent.say({ kind: 'heartbeat', heartbeat: Heartbeat.create() }).report('a', FAILED);
+  await own.clock.advance(100);
+  t.is(stateOf(own, 'a'), 'RUNNING');
+  t.is(agent.closedWith?.code, 'UNAVAILABLE');
+  (await own.join('n1')).report('a', FAILED);
+  await own.clock.advance(100);
+  t.is(stateOf(own, 'a'), 'FAILED');
 });
 
 test('reports of many agents share a log entry, and each batch is accepted', async (t) => {
