@@ -1,9 +1,10 @@
-import { PlacementExplanation, TaskState } from '#proto';
+import { PlacementExplanation, TaskState, clusterVolumesOf } from '#proto';
 import type { NodeVerdict, Task } from '#proto';
 import { explainInSlices, hintsInSlices, pause, rank } from '#scheduler';
-import type { Pause, RankedNode, RefusedNode } from '#scheduler';
+import type { Hint, Pause, RankedNode, RefusedNode } from '#scheduler';
 import { bySuccession, slotKeyOf } from '../../tasks/slot.ts';
 import { isStopped, isWanted, stateOf } from '../../tasks/task-state.ts';
+import { isLeaving } from '../../volumes/location.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { describeState } from './describe-state.ts';
 import { hintMessage, nodesMax, rankedVerdict, refusedVerdicts } from './node-verdicts.ts';
@@ -74,8 +75,24 @@ function* waiting(
       `tasks are being preempted on node ${snapshot.nodeName(task.nominatedNodeId)} to make room for it`,
     );
   const nodes = yield* verdicts(snapshot, [], refused);
-  const found = yield* hintsInSlices(view, alike, { nowMs, scoring, meter });
+  const found = yield* hintsFor(snapshot, alike);
   return { reason: summary, details: more, nodes, nodeCount, hints: found.map(hintMessage) };
+}
+
+/** A volume that waits for a suitable node is no obstacle: it stays on, or moves to, any node that suits its task. */
+function* hintsFor(
+  { image, view, scoring, nowMs, meter }: ClusterSnapshot,
+  alike: readonly [Task, ...Task[]],
+): Generator<Pause, readonly Hint[]> {
+  const following = clusterVolumesOf(alike[0]).filter((name) => {
+    const volume = image.byName('volume', name);
+    return volume !== undefined && isLeaving(volume) && volume.move?.nodeId === '';
+  });
+  const locations = following.map((name) => [name, view.volumes.get(name)] as const);
+  for (const name of following) view.volumes.set(name, undefined);
+  const found = yield* hintsInSlices(view, alike, { nowMs, scoring, meter });
+  for (const [name, location] of locations) view.volumes.set(name, location);
+  return found;
 }
 
 /** Ranks nodes for a placed task as if it were not running. Temporarily removes the task from the snapshot's view. */

@@ -6,6 +6,7 @@ import { NetworkAttachmentConfig, NodeStatus, Placement, TaskStatus } from '#pro
 import { Availability, DisruptionConfig, NodeSpec } from '#proto';
 import { ContainerStatus, HealthState, HealthStatus, Mount, MountKind } from '#proto';
 import { ClusterSpec, SchedulingSpec, SchedulingStrategy } from '#proto';
+import { Volume, VolumeMove, VolumeMovePhase, VolumeSpec } from '#proto';
 import type { Node, Task } from '#proto';
 import { ImageIndex } from '#scheduler';
 import { parseToleration } from '#cli/flags/parse/taint';
@@ -101,6 +102,34 @@ Changes that would make it schedulable, smallest first:
       tsctl node update --taint-rm disk:NoSchedule host3
 `,
   );
+});
+
+test('why has hints for a task whose volume waits for a suitable node', async (t) => {
+  const mounts = [Mount.create({ kind: MountKind.CLUSTER, source: 'data', target: '/data' })];
+  const spec = TaskSpec.create({
+    containers: [ContainerSpec.create({ mounts })],
+    placement: Placement.create({ constraints: ['node.hostname==host2'] }),
+  });
+  const nodes = [nodeOf('host1'), nodeOf('host2', { availability: Availability.DRAIN })];
+  const own = await worldOf({
+    nodes: nodes.map((node) => ({
+      ...node,
+      description: node.description && { ...node.description, storeVersion: 3 },
+    })),
+    services: [aService('web', 'web', 1)],
+    tasks: [{ ...web(1), spec }],
+  });
+  const volume = Volume.create({
+    id: 'v',
+    spec: VolumeSpec.create({ name: 'data' }),
+    nodeId: 'host2',
+    move: VolumeMove.create({ phase: VolumeMovePhase.FINAL }),
+  });
+  await own.store.update((tx) => tx.create('volume', volume));
+  const { out } = await why(own, 'web');
+  t.regex(out, /volume data must leave host2/);
+  t.regex(out, /smallest first:\n {2}uncordon node host2\n {6}tsctl node uncordon host2\n/);
+  t.regex(out, /--constraint-rm/);
 });
 
 test('why shows the scores of all nodes for a running task', async (t) => {
