@@ -28,7 +28,7 @@ import { isUpdatePaused, isUpdating } from '../tasks/update-state.ts';
 import { isMissing } from '../volumes/location.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { findNode, findVolume } from './refs.ts';
-import { createVolume } from './volumes.ts';
+import { convertedLabel, storeVolume } from './volumes.ts';
 import { serviceAfter } from './write-service.ts';
 
 type LocalVolumeHandlers = Pick<ControlHandlers, 'removeLocalVolume' | 'convertVolume'>;
@@ -183,7 +183,7 @@ function convert(tx: WriteTransaction, { id, spec, nodeId }: Conversion, nowMs: 
     [service.spec, service.previousSpec].some((one) => mountsLocalVolume(one?.task, name)),
   );
   for (const service of users) switchService(tx, service, name, nowMs);
-  createVolume(tx, id, spec);
+  storeVolume(tx, id, spec);
   tx.update('volume', { ...findVolume(tx, id), nodeId, epoch: firstEpoch, sinceEpoch: firstEpoch });
 }
 
@@ -235,7 +235,7 @@ export function localVolumeHandlers(options: ControlOptions): LocalVolumeHandler
     },
 
     async convertVolume({ name, nodeRef }, { signal }) {
-      const spec = checkedVolumeSpec(VolumeSpec.create({ name }));
+      const spec = checkedVolumeSpec(VolumeSpec.create({ name, labels: { [convertedLabel]: 'true' } }));
       await store.readBarrier(signal);
       // The volume is stored first: until the node has renamed the folder, tasks wait for the data.
       const { id, node } =

@@ -12,7 +12,7 @@ import { isOnNode } from '../tasks/task-state.ts';
 
 const namedMax = 5;
 
-const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
+export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
 /** Whether one of the tasks mounts the volume, given the mounts with type=cluster in `spec`. */
 function isMounting(service: Service, spec: TaskSpec | undefined, name: string): boolean {
@@ -103,10 +103,40 @@ export function requireNoLocalVolume(tx: ReadTransaction, name: string): void {
   }
 }
 
+/**
+ * FAILED_PRECONDITION if a node reports a local volume whose name a new cluster volume would get: tasks would start
+ * on the empty one. `isWanted` tells the names that are about to be used.
+ */
+export function requireNoHiddenData(
+  tx: ReadTransaction,
+  isWanted: (name: string) => boolean,
+): void {
+  const nodes = [...tx.list('node')].flatMap(({ description }) => description ?? []);
+  for (const name of new Set(nodes.flatMap(({ volumes }) => volumes))) {
+    if (tx.byName('volume', name) !== undefined || !isWanted(name)) continue;
+    const hosts = nodes.filter(({ volumes }) => volumes.includes(name)).map((one) => one.hostname);
+    const more = hosts.length > namedMax ? ' and others' : '';
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `a new, empty cluster volume would hide the local volume ${name} on ${hosts.slice(0, namedMax).join(', ')}${more}:` +
+        ` keep its data with 'tsctl volume convert ${name}', delete it with 'tsctl volume rm --local ${name}', or choose another name`,
+    );
+  }
+}
+
+/** Missing cluster volumes are created with their first task. Higher slots are checked when the service is scaled up. */
+function requireNoHidingMount(tx: ReadTransaction, spec: ServiceSpec): void {
+  const service = { id: tx.serviceByName(spec.name)?.id ?? '', spec } as Service;
+  if (isGlobal(service) || clusterMountsOf(spec.task).length === 0) return;
+  const slotMax = Math.max(1, replicasOf(service));
+  requireNoHiddenData(tx, (name) => (slotMounting(service, spec, name) ?? Infinity) <= slotMax);
+}
+
 /** The spec with type=volume mounts converted to type=cluster where a cluster volume with that name exists. */
 export function resolveVolumes(tx: ReadTransaction, spec: ServiceSpec): ServiceSpec {
   const { task } = spec;
   if (task === undefined) return spec;
+  requireNoHidingMount(tx, spec);
   const volumeOf = ({ kind, source }: Mount): Volume | undefined =>
     source !== '' && (kind === MountKind.VOLUME || kind === MountKind.CLUSTER)
       ? tx.byName('volume', source)

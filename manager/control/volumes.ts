@@ -17,7 +17,7 @@ import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import { findNode, findVolume } from './refs.ts';
-import { ownersOf, requireNoLocalVolume, requireUnusedVolume } from './volume-users.ts';
+import { isSameName, ownersOf, requireNoHiddenData, requireNoLocalVolume, requireUnusedVolume } from './volume-users.ts';
 
 type VolumeHandlers = Pick<
   ControlHandlers,
@@ -37,8 +37,17 @@ function withBackupNode(tx: ReadTransaction, spec: VolumeSpec): VolumeSpec {
   return { ...spec, backup: { ...backup, nodeId: findNode(tx, backup.nodeId).id } };
 }
 
-/** `spec` as from `checkedVolumeSpec`. */
+/** Marks a volume that was a local one, until a stack that declares it takes it over. */
+export const convertedLabel = 'volume.tessera.io/converted';
+
+/** Creates an empty volume. `spec` as from `checkedVolumeSpec`. */
 export function createVolume(tx: WriteTransaction, id: string, spec: VolumeSpec): void {
+  requireNoHiddenData(tx, (name) => isSameName(name, spec.name));
+  storeVolume(tx, id, spec);
+}
+
+/** Like `createVolume`, but nodes may have local volumes with the name. */
+export function storeVolume(tx: WriteTransaction, id: string, spec: VolumeSpec): void {
   if (tx.byName('volume', spec.name) !== undefined)
     throw new ClusterError('ALREADY_EXISTS', `volume ${spec.name} already exists`);
   if (tx.count('volume') >= limits.volumesMax)
@@ -74,18 +83,6 @@ function requireNoOwner(tx: ReadTransaction, volume: Volume): void {
     );
 }
 
-/** A new cluster volume is empty, and mounts of its name no longer reach the local volume. */
-function hiddenLocalWarnings(tx: ReadTransaction, name: string): readonly string[] {
-  const hosts = [...tx.list('node')].flatMap(({ description }) =>
-    description?.volumes.includes(name) === true ? [description.hostname] : [],
-  );
-  if (hosts.length === 0) return [];
-  return [
-    `the new volume is empty, and hides the local volume ${name} on ${hosts.slice(0, 5).join(', ')}:` +
-      ` to use that data, run 'tsctl volume rm ${name}', then 'tsctl volume convert ${name}'`,
-  ];
-}
-
 export function volumeHandlers({ store, random, log }: ControlOptions): VolumeHandlers {
   return {
     async createVolume(request) {
@@ -97,8 +94,7 @@ export function volumeHandlers({ store, random, log }: ControlOptions): VolumeHa
       });
       log.info('volume created', { id: result.value, name: spec.name });
       const volume = committed(result, 'volume', result.value);
-      const warnings = store.view((tx) => hiddenLocalWarnings(tx, spec.name));
-      return CreateVolumeResponse.create({ volume, warnings });
+      return CreateVolumeResponse.create({ volume });
     },
 
     async updateVolume({ ref, version, spec: given }) {

@@ -21,7 +21,7 @@ import type { FileKind } from '../control/refs.ts';
 import { requireDependencies, waitingForAll } from '../control/service-dependencies.ts';
 import { requireNoServiceConflict } from '../control/service-networks.ts';
 import { resumedStatus } from '../control/service-updates.ts';
-import { createVolume, volumeAfter } from '../control/volumes.ts';
+import { convertedLabel, createVolume, volumeAfter } from '../control/volumes.ts';
 import { createFile, replaceFile } from '../control/write-file.ts';
 import {
   newService,
@@ -146,7 +146,10 @@ class StackWriter {
       createVolume(this.#tx, this.#newId(), spec);
       return CREATED;
     }
-    this.#requireOwn('volume', spec.name, present.spec?.labels);
+    const { labels = {} } = present.spec ?? {};
+    // A local volume does not record the stack that used it.
+    const isTakenOver = convertedLabel in labels && !(stackLabel in labels);
+    if (!isTakenOver) this.#requireOwn('volume', spec.name, labels);
     // A schedule that was set manually is kept.
     const backup = spec.backup ?? present.spec?.backup;
     // Likewise. Compose files declare it on the mounts.

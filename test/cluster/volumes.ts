@@ -40,6 +40,7 @@ test('long: a local volume is listed, converted and removed, and a node does not
   await lab.awaitRunning('db', 1, { hosts: ['host2'] });
   await listed(/db +host2 .*cluster\nlocal +db +host3 .*local\n$/);
   t.regex((await tsctl('volume convert db')).stderr, /already a cluster volume/);
+  t.regex((await tsctl('volume inspect --pretty db')).stdout, /^Labels: .*converted=true$/m);
   await poll('removed', async () => (await tsctl('volume rm --node host3 db')).code === 0);
   await listed(/CREATED\nlocal +db +host2 .*ago\n$/);
 

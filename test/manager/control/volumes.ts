@@ -1,20 +1,27 @@
 /** The rules for cluster volumes, and for mounts that refer to them. */
 import test from 'ava';
+import { seededRandom } from '#lib';
 import {
   CreateServiceRequest,
   CreateVolumeRequest,
   GetVolumeRequest,
   Mount,
   MountKind,
+  NodeDescription,
   NodeState,
   NodeStatus,
   RemoveNodeRequest,
   RemoveVolumeRequest,
   ServiceSpec,
+  StackSpec,
+  UpdateServiceRequest,
   VolumeSearch,
   VolumeSpec,
 } from '#proto';
 import type { Service } from '#proto';
+import { stackLabel } from '#scheduler';
+import { convertedLabel } from '#manager/control/volumes';
+import { applyStack } from '#manager/stacks/apply-stack';
 import {
   aCall,
   aReadyNode,
@@ -147,3 +154,65 @@ for (const [how, place] of [
     t.regex(await refusal(remove(false)), /node host9 has the data of volume db:/);
     await t.notThrowsAsync(remove(true));
   });
+
+const reportLocal = ({ store }: TestControl, ...volumes: string[]): Promise<unknown> => {
+  const description = NodeDescription.create({ hostname: 'host9', volumes });
+  return store.update((tx) => tx.create('node', aReadyNode('n9', 'host9', { description })));
+};
+
+const hiding = (name: string): RegExp =>
+  new RegExp(
+    `^FAILED_PRECONDITION: .*local volume ${name} on host9: .*'tsctl volume convert ${name}'.*'tsctl volume rm --local ${name}'`,
+  );
+
+test('no command creates a cluster volume that hides a local one', async (t) => {
+  const control = await makeTestControl();
+  const update = async (spec: ServiceSpec): Promise<unknown> => {
+    const version = control.store.view((tx) => tx.serviceByName(spec.name))?.meta?.version ?? 0;
+    const request = { ref: spec.name, version, spec, isImageUnresolved: true };
+    return await control.control.updateService(UpdateServiceRequest.create(request), aCall());
+  };
+  const slots = (replicas: number): ServiceSpec =>
+    mounting(
+      'kv',
+      { kind: CLUSTER, source: 'kv-{{.Task.Slot}}' },
+      { mode: { kind: 'replicated', replicated: { replicas } } },
+    );
+  await createVolume(control, { name: 'both' });
+  await createService(control, mounting('l2', { source: 'l2' }));
+  await reportLocal(control, 'both', 'kv-3', 'l2', 'left');
+
+  t.regex(await refusal(createVolume(control, { name: 'LEFT' })), hiding('left'));
+  const left = mounting('a', { kind: CLUSTER, source: 'left' });
+  t.regex(await refusal(createService(control, left)), hiding('left'));
+  t.regex(await refusal(update(mounting('l2', { kind: CLUSTER, source: 'l2' }))), hiding('l2'));
+  await createService(control, slots(2));
+  t.regex(await refusal(update(slots(3))), hiding('kv-3'));
+
+  await update(mounting('l2', { source: 'l2', target: '/other' }));
+  await createService(control, mounting('b', { kind: CLUSTER, source: 'both' }));
+  t.regex(await refusal(createVolume(control, { name: 'both' })), /^ALREADY_EXISTS/);
+});
+
+test('a stack does not hide a local volume, and takes over a converted one', async (t) => {
+  const control = await makeTestControl();
+  const labels = { [stackLabel]: 'g' };
+  const deploy = (name: string): Promise<unknown> => {
+    const volumes = [VolumeSpec.create({ name, driver: 'local', labels })];
+    const spec = StackSpec.create({ name: 'g', volumes });
+    const content = { spec, digestsOf: () => [], removed: new Set<string>() };
+    return control.store.update((tx) =>
+      applyStack(tx, content, { random: seededRandom(1), nowMs: 1 }),
+    );
+  };
+  await createVolume(control, { name: 'g_kept', labels: { [convertedLabel]: 'true' } });
+  await createVolume(control, { name: 'g_other' });
+  await reportLocal(control, 'g_dbv', 'g_kept');
+  t.regex(await refusal(deploy('g_dbv')), hiding('g_dbv'));
+  t.regex(await refusal(deploy('g_other')), /does not belong to a stack/);
+  await deploy('g_kept');
+  t.deepEqual(
+    control.store.view((tx) => tx.byName('volume', 'g_kept')?.spec?.labels),
+    labels,
+  );
+});
