@@ -6,8 +6,8 @@ export interface StoredObject {
   write(chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<number>;
   /** NOT_FOUND if it does not exist. */
   read(signal: AbortSignal): AsyncIterable<Uint8Array>;
-  /** Deletes older backups of the same volume: all but the newest `keep`. */
-  prune(keep: number, signal: AbortSignal): Promise<void>;
+  /** Deletes older backups of the same volume: see `outdated`. */
+  prune(keep: number, signal: AbortSignal, replacedAtMs?: number): Promise<void>;
 }
 
 export type OpenObject = (store: ObjectStore) => StoredObject;
@@ -20,11 +20,16 @@ export function prefixOf(key: string): string {
   return timePattern.test(key) ? key.replace(timePattern, '') : '';
 }
 
-/** The `keys` that are backups of the same volume, except the newest `keep`. */
-export function outdated(keys: readonly string[], key: string, keep: number): readonly string[] {
+/** A time as it is written in the names of backups. */
+export const stampOf = (atMs: number): string =>
+  Temporal.Instant.fromEpochMilliseconds(atMs).toString().replaceAll(/[-:]|\.\d+/g, '');
+
+/** The `keys` that are backups of the same volume, except the newest `keep` and those up to `replacedAtMs`, whose data was lost. */
+export function outdated(keys: readonly string[], key: string, keep: number, replacedAtMs: number): readonly string[] {
   const prefix = prefixOf(key);
   if (prefix === '' || keep === 0) return [];
-  const same = keys.filter((one) => prefixOf(one) === prefix).toSorted();
+  const lastOfLost = `${prefix}${stampOf(replacedAtMs)}.tar`;
+  const same = keys.filter((one) => prefixOf(one) === prefix && one > lastOfLost).toSorted();
   return same.slice(0, Math.max(0, same.length - keep));
 }
 

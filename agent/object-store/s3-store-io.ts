@@ -73,14 +73,14 @@ class S3Object implements StoredObject {
     }
   }
 
-  async prune(keep: number, signal: AbortSignal): Promise<void> {
+  async prune(keep: number, signal: AbortSignal, replacedAtMs = 0): Promise<void> {
     const { key } = this.#store;
     const prefix = prefixOf(key);
     const client = new S3Client(this.#store, this.#options);
     try {
       await this.#removeUnfinished(client, signal);
       if (prefix === '' || keep === 0) return;
-      for (const old of outdated(await listed(client, prefix, signal), key, keep))
+      for (const old of outdated(await listed(client, prefix, signal), key, keep, replacedAtMs))
         await client.ask({ method: 'DELETE', key: old }, signal);
     } finally {
       client.close();

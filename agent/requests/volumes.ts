@@ -56,7 +56,7 @@ function objectOf(store: ObjectStore | undefined, { openObject }: RequestContext
 }
 
 export async function uploadVolume(
-  { volume, store, keep }: WorkUploadVolume,
+  { volume, store, keep, replacedAtMs }: WorkUploadVolume,
   context: RequestContext,
 ): Promise<void> {
   const { signal } = context;
@@ -66,7 +66,7 @@ export async function uploadVolume(
     const volumeReady = VolumeReady.create({ copiedBytes });
     await sendUp(context, { kind: 'volumeReady', volumeReady });
   }
-  await target.prune(keep, signal);
+  await target.prune(keep, signal, replacedAtMs);
 }
 
 export function storeBackup(request: WorkStoreBackup, context: RequestContext): Promise<void> {

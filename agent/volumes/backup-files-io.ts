@@ -3,18 +3,20 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
 import { makeFolders } from '#lib/folders-io';
+import type { WorkStoreBackup } from '#proto';
+import { outdated, stampOf } from '../object-store/object-store.ts';
 import { backupScript } from './copy-scripts.ts';
 import { writingTo } from './disk-space-io.ts';
 import { feedTo } from './pipe-io.ts';
 
 export async function storeBackup(
-  request: { directory: string; volumeName: string; atMs: number; keep: number },
+  request: WorkStoreBackup,
   chunks: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { directory, volumeName, atMs, keep } = request;
-  const time = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
-  const path = join(directory, `${volumeName}-${time}.tar`);
+  const { directory, volumeName, atMs, keep, replacedAtMs } = request;
+  const name = `${volumeName}-${stampOf(atMs)}.tar`;
+  const path = join(directory, name);
   await makeFolders(directory, 0o700).catch((cause: unknown) => {
     const text = `cannot create the backup folder ${directory}: ${messageOf(cause)}`;
     throw new ClusterError('FAILED_PRECONDITION', text, { cause });
@@ -27,10 +29,7 @@ export async function storeBackup(
     await rm(`${path}.part`, { force: true });
     throw error;
   }
-  const pattern = /-\d{8}T\d{6}Z\.tar$/;
-  const all = (await readdir(directory))
-    .filter((name) => name.replace(pattern, '') === volumeName && pattern.test(name))
-    .toSorted();
-  for (const name of all.slice(0, Math.max(0, all.length - keep)))
-    await rm(join(directory, name), { force: true });
+  const archives = (await readdir(directory)).filter((one) => one.endsWith('.tar'));
+  for (const old of outdated(archives, name, keep, replacedAtMs))
+    await rm(join(directory, old), { force: true });
 }

@@ -181,7 +181,7 @@ function requireReplaceable(tx: ReadTransaction, volume: Volume): void {
     );
 }
 
-function adopt(tx: WriteTransaction, ref: string, nodeRef: string): string {
+function adopt(tx: WriteTransaction, ref: string, nodeRef: string, nowMs: Ms): string {
   const volume = findVolume(tx, ref);
   const node = findNode(tx, nodeRef);
   const name = nameOf(volume);
@@ -197,7 +197,7 @@ function adopt(tx: WriteTransaction, ref: string, nodeRef: string): string {
   if (isRestoredInPlace(volume, node))
     throw refused(`volume ${name} already uses the copy on ${hostOf(node)}`);
   if (!isConfirmed) requireReplaceable(tx, volume);
-  tx.update('volume', adoptCopy(volume, node.id, [...tx.list('node')]));
+  tx.update('volume', adoptCopy(volume, node.id, [...tx.list('node')], nowMs));
   return volume.id;
 }
 
@@ -245,7 +245,7 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
     });
     await untilConnected(work, clock, [node]);
     const nodes = store.view((tx) => [...tx.list('node')]);
-    const { epoch } = restoredVolume(volume, node, nodes);
+    const { epoch } = restoredVolume(volume, node, nodes, clock.now());
     const keepsData = !isRestoredInPlace(volume, node);
     if (keepsData) requireKeptSafe(volume, node);
     const request = WorkReceiveVolume.create({
@@ -267,7 +267,7 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       if (current.epoch !== volume.epoch || current.nodeId !== volume.nodeId)
         throw refused(`volume ${nameOf(volume)} was used or moved in the meantime: try again`);
       restoreTarget(tx, current, node.id);
-      tx.update('volume', restoredVolume(current, node, nodes));
+      tx.update('volume', restoredVolume(current, node, nodes, clock.now()));
     });
     log.info('volume restored', { id: volume.id, nodeId: node.id });
     return committed(result, 'volume', volume.id);
@@ -285,7 +285,7 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
     },
 
     async adoptVolume({ ref, nodeRef }) {
-      const result = await store.update((tx) => adopt(tx, ref, nodeRef));
+      const result = await store.update((tx) => adopt(tx, ref, nodeRef, clock.now()));
       const volume = committed(result, 'volume', result.value);
       log.info('volume copy adopted', { id: volume.id, nodeId: volume.nodeId });
       return AdoptVolumeResponse.create({ volume });

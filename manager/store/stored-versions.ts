@@ -99,6 +99,7 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'StackRevision.keepsLeft',
   'TaskVolume.sinceEpoch',
   'Volume.failedMoves',
+  'Volume.replacedAtMs',
   'VolumeCopy.expiresAtMs',
   'VolumeMove.failingSinceMs',
   'TaskStatus.localRestarts',

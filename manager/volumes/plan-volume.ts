@@ -81,7 +81,7 @@ export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
   if (volume.search !== undefined) return planSearch(volume, volume.search.startedAtMs, facts);
   // The state has lost changes, as with --force-new-cluster on a manager that was behind.
   if (facts.lastUsed !== undefined && facts.lastUsed.epoch > volume.epoch)
-    return write(adoptCopy(volume, facts.lastUsed.node.id, facts.nodes));
+    return write(adoptCopy(volume, facts.lastUsed.node.id, facts.nodes, facts.nowMs));
   const gone = volume.oldCopies.find(({ nodeId }) => facts.node(nodeId) === undefined);
   if (gone !== undefined) return write(withoutCopy(volume, gone));
   if (isMountedAnywhere(volume) || volume.nodeId === '') return none;
@@ -126,26 +126,26 @@ function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): Volume
   const { newest, isCertain } = searchData(volume, nodes);
   const isOver = facts.emptyAcceptedAtMs < Infinity && facts.nowMs >= startedAtMs + searchDelayMs;
   if (newest !== undefined)
-    return isCertain || isOver ? write(adoptCopy(volume, newest.node.id, nodes)) : none;
+    return isCertain || isOver ? write(adoptCopy(volume, newest.node.id, nodes, facts.nowMs)) : none;
   const wasUnused = volume.nodeId === '' || volume.isFresh;
-  return (isCertain && wasUnused) || isOver ? write(giveUpData(volume, nodes)) : none;
+  return (isCertain && wasUnused) || isOver ? write(giveUpData(volume, nodes, facts.nowMs)) : none;
 }
 
 /** The volume waits for its node, unless a service prefers to start empty. */
 function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts): VolumeStep {
   const { nodes } = facts;
   const successor = findSuccessor(volume, source, nodes);
-  if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes));
+  if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes, facts.nowMs));
   const emptyAtMs = source === undefined ? 0 : (source.status?.changedAtMs ?? 0) + lossDelayMs;
   if (facts.emptyAcceptedAtMs === Infinity || facts.nowMs < emptyAtMs) return none;
-  return write(giveUpData(volume, nodes));
+  return write(giveUpData(volume, nodes, facts.nowMs));
 }
 
 /** The node lacks the data. Its report may lag behind a change of the volume, and a disk may be mounted late. */
 function planMissing(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {
   const changedAtMs = Math.max(volume.meta?.updatedAtMs ?? 0, source.status?.changedAtMs ?? 0);
   const emptyAtMs = Math.max(facts.emptyAcceptedAtMs, changedAtMs) + lossDelayMs;
-  return facts.nowMs < emptyAtMs ? none : write(giveUpData(volume, facts.nodes));
+  return facts.nowMs < emptyAtMs ? none : write(giveUpData(volume, facts.nodes, facts.nowMs));
 }
 
 function planMove(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {

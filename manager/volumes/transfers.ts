@@ -159,7 +159,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
   }
 
   async backup(
-    { id, nodeId, epoch, sinceEpoch, spec }: Volume,
+    { id, nodeId, epoch, sinceEpoch, replacedAtMs, spec }: Volume,
     atMs: Ms,
     signal: AbortSignal,
     store?: ObjectStore,
@@ -169,13 +169,14 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     const { directory, keep } = policy;
     if (store !== undefined) {
       let bytes = 0;
-      const volume = { id, nodeId, epoch, sinceEpoch };
+      const volume = { id, nodeId, epoch, sinceEpoch, replacedAtMs };
       for await (const written of this.upload(volume, store, keep, signal)) bytes = written;
       return bytes;
     }
     const storeBackup = WorkStoreBackup.create({
       directory,
       keep,
+      replacedAtMs,
       atMs,
       volumeName: spec?.name ?? '',
     });
@@ -201,7 +202,8 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
       nodeId,
       epoch,
       sinceEpoch,
-    }: Pick<Volume, 'id' | 'nodeId' | 'epoch' | 'sinceEpoch'>,
+      replacedAtMs,
+    }: Pick<Volume, 'id' | 'nodeId' | 'epoch' | 'sinceEpoch' | 'replacedAtMs'>,
     store: ObjectStore,
     keep: number,
     signal: AbortSignal,
@@ -212,7 +214,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
       sinceEpoch,
       mode: VolumeSendMode.ARCHIVE,
     });
-    const uploadVolume = WorkUploadVolume.create({ volume, store, keep });
+    const uploadVolume = WorkUploadVolume.create({ volume, store, keep, replacedAtMs });
     const exchange = this.#request(nodeId, { kind: 'uploadVolume', uploadVolume }, signal);
     for await (const answer of exchange.answers)
       if (answer.kind === 'volumeReady') yield answer.volumeReady.copiedBytes;

@@ -16,6 +16,8 @@ const attemptsMax = 3;
 const attemptPauseMs: Ms = 2_000;
 /** Maximum concurrent backups. */
 const jobsMax = 4;
+/** Not 0, with which older agents delete all backups in a folder. */
+const keepAll = 2 ** 31;
 
 export interface BackupTransfers {
   /** Archives the volume into `store`, or the folder of its policy; the size in bytes once it is durable. */
@@ -44,6 +46,15 @@ function targetOf(tx: ReadTransaction, { spec }: Volume, atMs: Ms): ObjectStore 
   if (url === '') return undefined;
   const place = parseStoreUrl(url);
   return objectStoreOf(tx, secret, place, backupKey(place, spec?.name ?? '', atMs));
+}
+
+/** An older agent would delete the backups of lost data, so it deletes none. */
+function withSafeRetention(tx: ReadTransaction, volume: Volume): Volume {
+  const { spec, nodeId, replacedAtMs } = volume;
+  if (replacedAtMs === 0 || spec?.backup === undefined) return volume;
+  const writer = tx.get('node', spec.backup.url === '' ? spec.backup.nodeId : nodeId);
+  if ((writer?.description?.storeVersion ?? 0) >= 3) return volume;
+  return { ...volume, spec: { ...spec, backup: { ...spec.backup, keep: keepAll } } };
 }
 
 export class VolumeBackups implements LeaderLoop {
@@ -117,7 +128,8 @@ export class VolumeBackups implements LeaderLoop {
     let done: Partial<VolumeBackup>;
     try {
       const target = store.view((tx) => targetOf(tx, volume, atMs));
-      const sizeBytes = await this.#attempt(volume, atMs, target);
+      const safe = store.view((tx) => withSafeRetention(tx, volume));
+      const sizeBytes = await this.#attempt(safe, atMs, target);
       done = { atMs, sizeBytes, error: '' };
       this.#done.inc({ outcome: 'ok' });
     } catch (error) {

@@ -43,14 +43,15 @@ function withData(volume: Volume, nodeId: string, epoch: number): Volume {
   return { ...volume, ...settled, nodeId, epoch, sinceEpoch: epoch, oldCopies };
 }
 
-/** The volume's data is given up, so every copy that may be complete is kept: one of them may be the last. */
-function keepCopies(volume: Volume): Volume {
+/** The volume's data is given up, so every copy that may be complete is kept: one of them may be the last. So are its backups. */
+function keepCopies(volume: Volume, nowMs: Ms): Volume {
   const { nodeId, epoch, move, oldCopies } = volume;
   const sources = oldCopies.map((copy) =>
     copy.expiresAtMs === 0 ? copy : { ...copy, isKept: true, expiresAtMs: 0 },
   );
   const target = { nodeId: move?.nodeId ?? '', epoch: epoch + 1, isKept: isLeaving(volume) };
-  return { ...volume, oldCopies: withCopies(sources, { nodeId, epoch, isKept: true }, target) };
+  const kept = withCopies(sources, { nodeId, epoch, isKept: true }, target);
+  return { ...volume, oldCopies: kept, replacedAtMs: nowMs };
 }
 
 /** An epoch above that of every copy. */
@@ -65,8 +66,8 @@ export function startEmpty(volume: Volume, nodeId: string): Volume {
 }
 
 /** The data is lost, and the next task gets an empty volume. */
-export function giveUpData(volume: Volume, nodes: readonly Node[]): Volume {
-  return withData(keepCopies(volume), '', unusedEpoch(volume, nodes));
+export function giveUpData(volume: Volume, nodes: readonly Node[], nowMs: Ms): Volume {
+  return withData(keepCopies(volume, nowMs), '', unusedEpoch(volume, nodes));
 }
 
 /** Whether an archive that is restored on the node replaces the data in use, which is what the user asks for. */
@@ -75,13 +76,13 @@ export function isRestoredInPlace(volume: Volume, node: Node): boolean {
 }
 
 /** The volume after an archive was restored on this node. */
-export function restoredVolume(volume: Volume, node: Node, nodes: readonly Node[]): Volume {
-  const before = isRestoredInPlace(volume, node) ? volume : keepCopies(volume);
+export function restoredVolume(volume: Volume, node: Node, nodes: readonly Node[], nowMs: Ms): Volume {
+  const before = isRestoredInPlace(volume, node) ? volume : keepCopies(volume, nowMs);
   return withData(before, node.id, unusedEpoch(volume, nodes));
 }
 
 /** The copy that the node reports becomes the volume's data. All others that may be complete are kept. */
-export function adoptCopy(volume: Volume, nodeId: string, nodes: readonly Node[]): Volume {
+export function adoptCopy(volume: Volume, nodeId: string, nodes: readonly Node[], nowMs: Ms): Volume {
   const copies = nodes.flatMap((node) => {
     const held = heldCopy(volume, node);
     return held === undefined
@@ -91,14 +92,13 @@ export function adoptCopy(volume: Volume, nodeId: string, nodes: readonly Node[]
   const epoch = copies.find((copy) => copy.nodeId === nodeId)?.epoch ?? volume.sinceEpoch;
   const isSameData =
     nodeId === volume.nodeId && epoch >= volume.sinceEpoch && epoch <= volume.epoch;
-  const known = isSameData
-    ? abandonMove(volume).oldCopies
-    : keepCopies(volume).oldCopies.filter((copy) => copy.nodeId !== nodeId);
+  const before = isSameData ? abandonMove(volume) : keepCopies(volume, nowMs);
+  const known = before.oldCopies.filter((copy) => isSameData || copy.nodeId !== nodeId);
   const unknown = copies.filter(
     (copy) => copy.nodeId !== nodeId && !known.some((one) => one.nodeId === copy.nodeId),
   );
   const oldCopies = withCopies(known, ...unknown);
-  const next = withData({ ...volume, oldCopies }, nodeId, unusedEpoch(volume, nodes));
+  const next = withData({ ...before, oldCopies }, nodeId, unusedEpoch(volume, nodes));
   return { ...next, sinceEpoch: isSameData ? volume.sinceEpoch : epoch };
 }
 

@@ -219,6 +219,14 @@ test('older backups of the same volume are deleted, and nothing else', async (t)
   t.is(store.objects.size, 6);
 });
 
+test('backups from before a loss are neither counted nor deleted', async (t) => {
+  const store = await aStore(t);
+  const days = [1, 2, 3, 4].map((day) => `db-2026010${day}T030000Z.tar`);
+  for (const key of days) store.objects.set(key, Buffer.from(key));
+  await open(store, 'db-20260104T030000Z.tar').prune(1, signal, Date.UTC(2026, 0, 2, 12));
+  t.deepEqual([...store.objects.keys()], days.toSpliced(2, 1));
+});
+
 test('parts that a crash left in the store are removed after a later backup', async (t) => {
   const store = await aStore(t);
   const [old, recent] = [8, 1].map((days) =>

@@ -328,7 +328,7 @@ test("a removed volume's leftovers after a crash are deleted; failures to delete
 test('an interrupted backup leaves no partial file', async (t) => {
   const host = newHost();
   const directory = join(root, 'backups');
-  const request = { directory, volumeName: 'db', atMs: Date.UTC(2026, 0, 2), keep: 2 };
+  const request = { directory, volumeName: 'db', atMs: Date.UTC(2026, 0, 2), keep: 2, replacedAtMs: 0 };
   async function* chunks(isCut: boolean): AsyncGenerator<Uint8Array> {
     yield Buffer.from('rows');
     if (!isCut) return;
@@ -342,4 +342,14 @@ test('an interrupted backup leaves no partial file', async (t) => {
   sh(directory, `touch -d '2 hours ago' ${old} ${others[0]}; touch ${others[1]}`);
   await host.storeBackup(request, chunks(false), signal);
   t.deepEqual(readdirSync(directory).toSorted(), ['db-20260102T000000Z.tar', ...others].toSorted());
+
+  for (const day of [3, 4, 5]) {
+    const later = { ...request, atMs: Date.UTC(2026, 0, day), replacedAtMs: request.atMs + 500 };
+    await host.storeBackup(later, chunks(false), signal);
+  }
+  t.deepEqual(
+    readdirSync(directory).filter((name) => name.endsWith('.tar')).toSorted(),
+    [2, 4, 5].map((day) => `db-2026010${day}T000000Z.tar`),
+    'retention leaves the backup from before a loss',
+  );
 });

@@ -1,7 +1,8 @@
 import test from 'ava';
 import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
-import { Volume, VolumeBackup, VolumeBackupPolicy, VolumeSpec } from '#proto';
+import { Node, NodeDescription, Volume, VolumeBackup, VolumeBackupPolicy, VolumeSpec } from '#proto';
 import { VolumeBackups, backupDueMs } from '#manager/volumes/volume-backups';
+import { adoptCopy, giveUpData, restoredVolume } from '#manager/volumes/volume-changes';
 import { makeTestStore } from '#test/_support/test-store';
 import { VirtualClock } from '#test/_support/virtual-clock';
 
@@ -67,3 +68,33 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   t.is(made.length, 4, 'a busy volume is tried again at once');
   t.like(last(), { atMs: made[3], error: '' });
 });
+
+test('a volume records when its lost data was replaced', (t) => {
+  const [own, other] = [Node.create({ id: 'n1' }), Node.create({ id: 'n2' })];
+  t.is(giveUpData(volume, [], 5).replacedAtMs, 5);
+  t.is(adoptCopy(volume, other.id, [], 5).replacedAtMs, 5);
+  t.is(restoredVolume(volume, other, [], 5).replacedAtMs, 5);
+  t.is(adoptCopy(volume, own.id, [], 5).replacedAtMs, 0);
+  t.is(restoredVolume(volume, own, [], 5).replacedAtMs, 0);
+});
+
+for (const [storeVersion, keep] of [
+  [2, 2 ** 31],
+  [3, 2],
+] as const)
+  test(`after a loss, an agent of version ${storeVersion} keeps ${keep} backups`, async (t) => {
+    const clock = new VirtualClock();
+    const { store } = makeTestStore({ clock });
+    const asked: Volume[] = [];
+    const transfers = { backup: (one: Volume) => Promise.resolve(asked.push(one)) };
+    const description = NodeDescription.create({ storeVersion });
+    const stored = store.update((tx) => {
+      tx.create('node', Node.create({ id: 'n2', description }));
+      tx.create('volume', { ...volume, replacedAtMs: 5 });
+    });
+    await clock.resolve(stored, 1_000);
+    const basics = { store, clock, log: silentLogger, metrics: silentMetrics };
+    new VolumeBackups({ ...basics, random: seededRandom(1), transfers }).start();
+    await clock.advance(1_000);
+    t.like(asked[0], { replacedAtMs: 5, spec: { backup: { keep } } });
+  });

@@ -211,7 +211,7 @@ test('the earlier copy can be adopted when the new node is lost', async (t) => {
   const { sim, first, second } = await moved();
   await sim.world.loseNode(second);
   const nodes = sim.world.store.view((tx) => [...tx.list('node')]);
-  await changeVolume(sim, (volume) => adoptCopy(volume, first, nodes));
+  await changeVolume(sim, (volume) => adoptCopy(volume, first, nodes, 1));
   await sim.world.clock.advance(10_000);
   t.is(sim.nodeId, first);
   t.true(Number(sim.hosts.get(first)?.copies()[0]) >= 10);
