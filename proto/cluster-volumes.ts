@@ -1,6 +1,6 @@
 /** The cluster volumes that a task mounts. Their names may be templates, e.g. `data-{{.Task.Slot}}`. */
-import { CopyPhase, MountKind } from './gen/tessera.ts';
-import type { Mount, Node, Task, TaskSpec, Volume } from './gen/tessera.ts';
+import { CopyPhase, MountKind, NodeState } from './gen/tessera.ts';
+import type { HeldCopy, Mount, Node, Task, TaskSpec, Volume } from './gen/tessera.ts';
 import { fillText, sampleFacts } from './task-templates.ts';
 
 const none: readonly Mount[] = [];
@@ -22,6 +22,26 @@ export function mayHaveData({ id, nodeId, search }: Volume, node: Node): boolean
     ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.RECEIVING,
   );
   return isCandidate ?? true;
+}
+
+/** What the node has in the volume's `_data`, according to its report. */
+export function heldCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
+  return node?.description?.volumeReport?.copies.find(
+    ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.SET_ASIDE,
+  );
+}
+
+/** Whether the volume's node reports that it has the data. */
+export function isPresent(volume: Volume, node: Node | undefined): boolean {
+  const held = heldCopy(volume, node);
+  if (held === undefined || held.phase === CopyPhase.RECEIVING) return false;
+  return held.epoch === 0 || held.epoch >= volume.sinceEpoch;
+}
+
+/** Whether the volume's node is ready and reports that it lacks the data. The report may be a moment old. */
+export function isMissing(volume: Volume, node: Node | undefined): boolean {
+  if (volume.isFresh || node?.status?.state !== NodeState.READY) return false;
+  return node.description?.volumeReport !== undefined && !isPresent(volume, node);
 }
 
 /** Whether the tasks of the service mount different volumes. */

@@ -28,6 +28,9 @@ export {
   clusterMountsOf,
   clusterVolumesOf,
   hasVolumePerSlot,
+  heldCopy,
+  isMissing,
+  isPresent,
   mayHaveData,
 } from './cluster-volumes.ts';
 export { mountText, mountsLocalVolume, writtenMountsOf } from './written-mounts.ts';

@@ -21,7 +21,7 @@ export const command: CommandModule = {
       .argument('<VOLUME>', 'name or ID of the volume')
       .argument(
         '[FILE]',
-        "file to write (compressed if it ends in .gz), '-' for standard output, or s3://BUCKET/FOLDER (default VOLUME.tar)",
+        "file to write (compressed if it ends in .gz or .tgz), '-' for standard output, or s3://BUCKET/FOLDER (default VOLUME.tar)",
       )
       .option(
         '--secret <secret>',

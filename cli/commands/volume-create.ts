@@ -27,7 +27,7 @@ export const command: CommandModule = {
         'driver option (type=, o= or device=), like in docker (repeatable)',
         collect,
       )
-      .option('--shared', 'several tasks may write to it at once, e.g. in a start-first update');
+      .option('--shared', 'several writers are safe: allow start-first updates, and do not warn about replicas');
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume create db',

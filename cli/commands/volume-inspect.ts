@@ -7,7 +7,7 @@ import { addFormatFlag } from '../output/format.ts';
 import { forEach, inspectAll } from '../output/inspect.ts';
 import { humanBytes, shortDuration } from '../output/units.ts';
 import { describeCopies } from '../volume/describe-copies.ts';
-import { moveText, nameOf, placeOf, printable } from '../volume/volumes.ts';
+import { missingFolder, moveText, nameOf, placeOf, printable } from '../volume/volumes.ts';
 
 interface Options {
   readonly pretty?: boolean;
@@ -56,6 +56,7 @@ function pretty(volume: Volume, services: readonly string[], nodes: readonly Nod
     lastBackup === undefined || lastBackup.atMs === 0
       ? ''
       : `${new Date(lastBackup.atMs).toISOString()}, ${humanBytes(lastBackup.sizeBytes)}`;
+  const missing = missingFolder(volume, nodes);
   const lines: readonly (readonly [string, string])[] = [
     ['ID', id],
     ['Name', nameOf(volume)],
@@ -63,6 +64,7 @@ function pretty(volume: Volume, services: readonly string[], nodes: readonly Nod
     ['Options', pairs(spec?.options)],
     ['Shared', spec?.isShared === true ? 'yes' : ''],
     ['Node', search === undefined ? placeOf(volume, hostnames) : unlocated],
+    ['Data', missing && `missing: mount its disk, put ${missing} back, or see 'tsctl why SERVICE'`],
     ['Move', moveText(volume, hostnames)],
     ['Old copies', describeCopies(volume, nodes).join(`\n${' '.repeat(labelWidth)}`)],
     ['Backups', scheduleText(spec?.backup, hostnames)],

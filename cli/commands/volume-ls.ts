@@ -11,6 +11,7 @@ import {
   hostnamesIn,
   lastBackupOf,
   listVolumes,
+  missingFolder,
   nameOf,
   placeOf,
   printable,
@@ -80,6 +81,10 @@ export const command: CommandModule = {
       const hostsOf = ({ nodeIds }: Listed): readonly string[] =>
         nodeIds.map((id) => hostnames.get(id) ?? id).toSorted();
       const name = ({ volume }: Listed): string => nameOf(volume);
+      const place = (volume: Volume): string => {
+        const isMarked = !isForScript && missingFolder(volume, nodes) !== '';
+        return `${placeOf(volume, hostnames)}${isMarked ? ' (data missing)' : ''}`;
+      };
       printList(cli, options, {
         headers: [
           'DRIVER',
@@ -101,7 +106,7 @@ export const command: CommandModule = {
           name(one),
           ...(one.scope === 'local'
             ? [hostsOf(one).join(','), '']
-            : [placeOf(one.volume, hostnames), ago(nowMs, one.volume.meta?.createdAtMs ?? 0)]),
+            : [place(one.volume), ago(nowMs, one.volume.meta?.createdAtMs ?? 0)]),
           ...(hasBackups ? [lastBackupOf(one.volume, nowMs)] : []),
           ...(hasLocal ? [one.scope] : []),
         ],

@@ -20,7 +20,7 @@ export const command: CommandModule = {
       .argument('<VOLUME>', 'name or ID of the volume')
       .argument(
         '<FILE>',
-        "tar archive (.tar or .tar.gz), '-' for standard input, or s3://BUCKET/NAME.tar",
+        "tar archive (plain or compressed with gzip), '-' for standard input, or s3://BUCKET/NAME.tar",
       )
       .option(
         '--secret <secret>',

@@ -1,4 +1,4 @@
-/** Archives of volumes: tar, compressed if the name ends in .gz. */
+/** Archives of volumes: tar, compressed if the name ends in .gz or .tgz. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import process from 'node:process';
@@ -12,32 +12,32 @@ import { temporaryPathOf, outputTarget, syncFolderOf, copyOwnerAndMode } from '.
 const chunkBytes = 512 << 10;
 const gzipMagic = Buffer.from([0x1f, 0x8b]);
 
-/** A regular file is replaced atomically, and only its owner can read it. Returns the size of the archive. */
+/** A regular file is replaced atomically, and only its owner can read it. Returns the number of bytes written. */
 export async function saveArchive(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<number> {
   let bytes = 0;
-  async function* counted(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of chunks) {
+  async function* counted(written: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of written) {
       bytes += chunk.length;
       yield chunk;
     }
   }
-  const source = Readable.from(counted());
-  const packer = path.endsWith('.gz') ? createGzip() : new PassThrough();
+  const source = Readable.from(chunks);
+  const packer = /\.t?gz$/.test(path) ? createGzip() : new PassThrough();
   if (path === '-') {
-    await pipeline(source, process.stdout, { end: false });
+    await pipeline(source, counted, process.stdout, { end: false });
     return bytes;
   }
   const target = outputTarget(path);
   if (target.kind === 'stream') {
-    await pipeline(source, packer, createWriteStream(target.path, { flags: 'a' }));
+    await pipeline(source, packer, counted, createWriteStream(target.path, { flags: 'a' }));
     return bytes;
   }
   const temporary = temporaryPathOf(target.path);
   try {
-    await pipeline(source, packer, createWriteStream(temporary, { flags: 'wx', mode: 0o600 }));
+    await pipeline(source, packer, counted, createWriteStream(temporary, { flags: 'wx', mode: 0o600 }));
     const file = await open(temporary, 'r+');
     try {
       await file.sync();

@@ -45,22 +45,26 @@ export interface FieldLines {
   readonly lines: readonly string[];
 }
 
+/** Values that would look alike stay whole. So do mounts, of which every part decides where data is. */
+function shortened(path: string, texts: readonly string[]): readonly string[] {
+  const short = texts.map((text) => truncated(text, valueMax));
+  return path.endsWith('mounts') || new Set(short).size < new Set(texts).size ? texts : short;
+}
+
 /** Lists show what is added and removed. */
 export function fieldLines({ path, before, after }: PlannedField): FieldLines {
   const name = nameOf(path);
-  const short = (text: string): string => truncated(text, valueMax);
   if (before === after) return { name, lines: ['(changed)'] };
   const [old, next] = [parsed(before), parsed(after)];
   if ((Array.isArray(old) || old === undefined) && Array.isArray(next) !== (next === undefined)) {
     const [gone, added] = [without(path, old, next), without(path, next, old)];
     const isOrder = gone.length + added.length === 0;
-    if (!isOrder && !['command', 'args'].includes(path))
-      return {
-        name,
-        lines: [...gone.map((one) => `- ${one}`), ...added.map((one) => `+ ${one}`)].map(short),
-      };
+    if (!isOrder && !['command', 'args'].includes(path)) {
+      const texts = shortened(path, [...gone, ...added]);
+      return { name, lines: texts.map((one, at) => `${at < gone.length ? '-' : '+'} ${one}`) };
+    }
   }
-  return { name, lines: [`${short(valueText(path, old))} -> ${short(valueText(path, next))}`] };
+  return { name, lines: [shortened(path, [valueText(path, old), valueText(path, next)]).join(' -> ')] };
 }
 
 function without(path: string, list: unknown, others: unknown): readonly string[] {

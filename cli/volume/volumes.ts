@@ -1,4 +1,4 @@
-import { ControlService, Volume, VolumeMovePhase, toFields, toJson } from '#proto';
+import { ControlService, Volume, VolumeMovePhase, isMissing, toFields, toJson } from '#proto';
 import type { Node } from '#proto';
 import type { Connection } from '../client/connection.ts';
 import { listNodes } from '../client/lists.ts';
@@ -34,6 +34,13 @@ export function placeOf(
   if (search !== undefined) return 'unknown';
   const host = (id: string): string => hostnames.get(id) ?? id;
   return move === undefined ? host(nodeId) : `${host(nodeId)} -> ${host(move.nodeId) || '?'}`;
+}
+
+/** The volume's folder, if its node reports that it lacks the data; otherwise empty. */
+export function missingFolder(volume: Volume, nodes: readonly Node[]): string {
+  const node = nodes.find(({ id }) => id === volume.nodeId);
+  if (volume.search !== undefined || !isMissing(volume, node)) return '';
+  return `${node?.description?.volumeReport?.directory}/${volume.id}`;
 }
 
 /** One line about the present move, or the last one that failed; empty without either. */

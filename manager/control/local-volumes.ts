@@ -1,18 +1,7 @@
 /** Local volumes, of which each node has its own: remove them, or make one a cluster volume. */
 import { ClusterError, messageOf, newId, withDeadline } from '#lib';
 import type { Ms } from '#lib';
-import {
-  ConvertVolumeResponse,
-  LocalVolumeAction,
-  MountKind,
-  NodeState,
-  RemoveLocalVolumeResponse,
-  TaskState,
-  VolumeSpec,
-  WorkLocalVolume,
-  fillValidTemplates,
-  mountsLocalVolume,
-} from '#proto';
+import { ConvertVolumeResponse, LocalVolumeAction, MountKind, NodeState, RemoveLocalVolumeResponse, TaskState, VolumeSpec, WorkLocalVolume, fillValidTemplates, isMissing, mountsLocalVolume } from '#proto';
 import type { ContainerSpec, Mount, Node, Service, ServiceSpec, Task, TaskSpec } from '#proto';
 import { checkedVolumeSpec } from '#validation';
 import { untilConnected } from '../agent-requests/index.ts';
@@ -25,7 +14,6 @@ import { isJob } from '../tasks/job-config.ts';
 import { isGlobal } from '../tasks/service-config.ts';
 import { isOnNode, isStopped, isWanted } from '../tasks/task-state.ts';
 import { isUpdatePaused, isUpdating } from '../tasks/update-state.ts';
-import { isMissing } from '../volumes/location.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { findNode, findVolume } from './refs.ts';
 import { convertedLabel, storeVolume } from './volumes.ts';

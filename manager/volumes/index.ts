@@ -19,7 +19,7 @@
  * | `task-verdict.ts` | tells the orchestrator when tasks must stop because of a move |
  */
 export { archiveKey, backupKey, objectStoreOf } from './object-store.ts';
-export { endangersKept, heldCopy, isLost, isMissing, isMountedAnywhere } from './location.ts';
+export { endangersKept, isLost, isMountedAnywhere } from './location.ts';
 export { relayAddress } from './relay-address.ts';
 export {
   adoptCopy,

@@ -1,6 +1,6 @@
 /** Where tasks that mount a volume may run, as the scheduler sees it. */
-import { CopyPhase, NodeState, VolumeMovePhase } from '#proto';
-import type { HeldCopy, Node, Volume } from '#proto';
+import { NodeState, VolumeMovePhase } from '#proto';
+import type { Node, Volume } from '#proto';
 import type { VolumeLocation } from '#scheduler';
 
 /** Whether each node mounts the storage itself, so that there is nothing to move. */
@@ -23,26 +23,6 @@ export function isLost({ nodeId }: Volume, nodeOf: NodeOf): boolean {
   if (nodeId === '') return false;
   const node = nodeOf(nodeId);
   return node === undefined || node.status?.state === NodeState.DOWN;
-}
-
-/** What the node has in the volume's `_data`, according to its report. */
-export function heldCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
-  return node?.description?.volumeReport?.copies.find(
-    ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.SET_ASIDE,
-  );
-}
-
-/** Whether the volume's node reports that it has the data. */
-export function isPresent(volume: Volume, node: Node | undefined): boolean {
-  const held = heldCopy(volume, node);
-  if (held === undefined || held.phase === CopyPhase.RECEIVING) return false;
-  return held.epoch === 0 || held.epoch >= volume.sinceEpoch;
-}
-
-/** Whether the volume's node is ready and reports that it lacks the data. The report may be a moment old. */
-export function isMissing(volume: Volume, node: Node | undefined): boolean {
-  if (volume.isFresh || node?.status?.state !== NodeState.READY) return false;
-  return node.description?.volumeReport !== undefined && !isPresent(volume, node);
 }
 
 /** Whether a copy to the node, or a removal there, could destroy kept data: older agents do not set it aside. */

@@ -8,11 +8,11 @@
  *   failed  the source has the volume, with the next epoch, and its tasks run there again
  */
 import type { Ms } from '#lib';
-import { Availability, NodeState, PressureKind, VolumeMove, VolumeMovePhase } from '#proto';
+import { Availability, NodeState, PressureKind, VolumeMove, VolumeMovePhase, isMissing, isPresent } from '#proto';
 import type { FailedMove, Node, Volume, VolumeCopy } from '#proto';
 import { findSuccessor, searchData } from './find-data.ts';
 import type { FoundCopy } from './find-data.ts';
-import { endangersKept, isLeaving, isMissing, isMountedAnywhere, isPresent } from './location.ts';
+import { endangersKept, isLeaving, isMountedAnywhere } from './location.ts';
 import {
   abandonMove,
   adoptCopy,

@@ -5,9 +5,9 @@
  * epoch, which no later copy on that node has, so a late or repeated deletion does no harm.
  */
 import type { Ms } from '#lib';
-import { CopyPhase, FailedMove, VolumeCopy, VolumeMovePhase } from '#proto';
+import { CopyPhase, FailedMove, VolumeCopy, VolumeMovePhase, heldCopy, isMissing } from '#proto';
 import type { HeldCopy, Node, Volume, VolumeMove } from '#proto';
-import { heldCopy, isLeaving, isMissing } from './location.ts';
+import { isLeaving } from './location.ts';
 
 /** How long the source's copy stays after a move, unless its disk is short. */
 const sourceKeptMs: Ms = 24 * 3_600_000;

@@ -6,6 +6,7 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { ChangePlan, ControlService } from '#proto';
 import type { Method } from '#proto';
+import { fieldLines } from '#cli/plan/field-text';
 import { planText } from '#cli/plan/plan-text';
 import { aCall, aSpec } from '#test/_support/control';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
@@ -188,4 +189,14 @@ test('control characters in user input do not reach the terminal', (t) => {
   const objects = [{ kind: 2, type: 'service', name: 'web\u001b[1m', fields }];
   const text = planText(ChangePlan.create({ objects, notes: ['\u0007'] } as never));
   t.notRegex(text, /[^\n\P{Cc}]/u);
+});
+
+test('a plan does not cut off mounts, or values that differ only at their end', (t) => {
+  const long = 'x'.repeat(120);
+  const lines = (path: string, before: unknown, after: unknown): readonly string[] =>
+    fieldLines({ path, before: JSON.stringify(before), after: JSON.stringify(after) }).lines;
+  t.deepEqual(lines('mounts', [], [{ source: long }]), [`+ source=${long}`]);
+  t.deepEqual(lines('env', [`${long}a`], [`${long}b`]), [`- ${long}a`, `+ ${long}b`]);
+  t.deepEqual(lines('image', `${long}a`, `${long}b`), [`${long}a -> ${long}b`]);
+  t.regex(lines('env', [], [long]).join(), /^\+ x+…$/);
 });

@@ -1,3 +1,8 @@
+import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gunzipSync } from 'node:zlib';
 import test from 'ava';
 import {
   ControlService,
@@ -6,12 +11,16 @@ import {
   ListVolumesResponse,
   Node,
   NodeDescription,
+  NodeState,
+  NodeStatus,
   Volume,
   VolumeBackup,
   VolumeBackupPolicy,
   VolumeChunk,
+  VolumeReport,
   VolumeSpec,
 } from '#proto';
+import { readArchive, saveArchive } from '#cli/files/volume-file-io';
 import { backupPolicy } from '#cli/volume/backup-flags';
 import type { BackupOptions } from '#cli/volume/backup-flags';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
@@ -119,4 +128,43 @@ test('a backup to an object store shows its progress on a terminal', async (t) =
   };
   t.is(await printed(false), `${storedUrl}: 20MB\n`);
   t.regex(await printed(true), /^uploaded: 16MB.*\n.*s3:\/\/backups\/db\.tar: 20MB/);
+});
+
+test('an archive is compressed by its name, and read by its content', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'archives-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const tar = Buffer.alloc(10_240);
+  tar.write('ustar', 257);
+  for (const [name, renamed] of [
+    ['a.tgz', 'a.tar'],
+    ['b.tar.gz', 'b'],
+    ['c.tar', 'c.tgz'],
+  ] as const) {
+    const path = join(directory, name);
+    const bytes = await saveArchive(path, Readable.from([tar]));
+    const file = readFileSync(path);
+    t.is(bytes, file.length);
+    t.true(tar.equals(name === 'c.tar' ? file : gunzipSync(file)));
+    renameSync(path, join(directory, renamed));
+    t.true(tar.equals(Buffer.concat(await Array.fromAsync(readArchive(join(directory, renamed))))));
+  }
+});
+
+test('volume ls and inspect show that the data is missing on its node', async (t) => {
+  const volume = Volume.create({ id: 'v1', nodeId: 'h1', spec: VolumeSpec.create({ name: 'db' }) });
+  const volumeReport = VolumeReport.create({ directory: '/v' });
+  const host = Node.create({
+    id: 'h1',
+    status: NodeStatus.create({ state: NodeState.READY }),
+    description: NodeDescription.create({ hostname: 'host1', volumeReport }),
+  });
+  const daemon = new FakeDaemon()
+    .on(ControlService.listNodes, () => ListNodesResponse.create({ nodes: [host] }))
+    .on(ControlService.listVolumes, () => ListVolumesResponse.create({ volumes: [volume] }))
+    .on(ControlService.getVolume, () => GetVolumeResponse.create({ volume }));
+  const printed = async (line: string): Promise<string> =>
+    (await tsctl(daemon, line.split(' '))).out;
+  t.regex(await printed('volume ls'), /db +host1 \(data missing\) /);
+  t.is(await printed('volume ls --format {{.Node}}'), 'host1\n');
+  t.regex(await printed('volume inspect --pretty db'), /^Data: +missing: .* put \/v\/v1 back/m);
 });

@@ -1,10 +1,10 @@
 /** Describes the state of the volumes that a task is waiting for. */
-import { NodeState, TaskState, VolumeMovePhase, clusterVolumesOf } from '#proto';
+import { NodeState, TaskState, VolumeMovePhase, clusterVolumesOf, isMissing } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import { shellQuote } from '#scheduler';
 import { stateOf } from '../../tasks/task-state.ts';
 import { copiesOf, searchData } from '../../volumes/find-data.ts';
-import { isLost, isMissing } from '../../volumes/location.ts';
+import { isLost } from '../../volumes/location.ts';
 import { stopsMax } from '../../volumes/plan-volume.ts';
 import { isComplete } from '../../volumes/volume-changes.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
