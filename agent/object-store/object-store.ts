@@ -22,10 +22,17 @@ export function prefixOf(key: string): string {
 
 /** A time as it is written in the names of backups. */
 export const stampOf = (atMs: number): string =>
-  Temporal.Instant.fromEpochMilliseconds(atMs).toString().replaceAll(/[-:]|\.\d+/g, '');
+  Temporal.Instant.fromEpochMilliseconds(atMs)
+    .toString()
+    .replaceAll(/[-:]|\.\d+/g, '');
 
 /** The `keys` that are backups of the same volume, except the newest `keep` and those up to `replacedAtMs`, whose data was lost. */
-export function outdated(keys: readonly string[], key: string, keep: number, replacedAtMs: number): readonly string[] {
+export function outdated(
+  keys: readonly string[],
+  key: string,
+  keep: number,
+  replacedAtMs: number,
+): readonly string[] {
   const prefix = prefixOf(key);
   if (prefix === '' || keep === 0) return [];
   const lastOfLost = `${prefix}${stampOf(replacedAtMs)}.tar`;

@@ -27,7 +27,10 @@ export const command: CommandModule = {
         'driver option (type=, o= or device=), like in docker (repeatable)',
         collect,
       )
-      .option('--shared', 'several writers are safe: allow start-first updates, and do not warn about replicas');
+      .option(
+        '--shared',
+        'several writers are safe: allow start-first updates, and do not warn about replicas',
+      );
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume create db',
@@ -48,8 +51,7 @@ export const command: CommandModule = {
         backup: backupPolicy(options, undefined),
       });
       const connection = await cli.connect();
-      const { warnings } = await connection.call(ControlService.createVolume, { spec });
-      for (const warning of warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
+      await connection.call(ControlService.createVolume, { spec });
       cli.terminal.out(`${name}\n`);
     });
   },

@@ -20,8 +20,14 @@ export const command: CommandModule = {
       .argument('<VOLUME>', 'name or ID of the volume')
       .option('--label-add <key=value>', 'add or update a volume label (repeatable)', collect)
       .option('--label-rm <key>', 'remove a label by its key (repeatable)', collect)
-      .option('--shared', 'several writers are safe: allow start-first updates, and do not warn about replicas')
-      .option('--no-shared', 'update its services stop-first; several replicas still write at once, with a warning');
+      .option(
+        '--shared',
+        'several writers are safe: allow start-first updates, and do not warn about replicas',
+      )
+      .option(
+        '--no-shared',
+        'update its services stop-first; several replicas still write at once, with a warning',
+      );
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume update --backup-every 24h --backup-to host1:/srv/backups db',

@@ -37,7 +37,12 @@ export async function saveArchive(
   }
   const temporary = temporaryPathOf(target.path);
   try {
-    await pipeline(source, packer, counted, createWriteStream(temporary, { flags: 'wx', mode: 0o600 }));
+    await pipeline(
+      source,
+      packer,
+      counted,
+      createWriteStream(temporary, { flags: 'wx', mode: 0o600 }),
+    );
     const file = await open(temporary, 'r+');
     try {
       await file.sync();

@@ -64,7 +64,10 @@ export function fieldLines({ path, before, after }: PlannedField): FieldLines {
       return { name, lines: texts.map((one, at) => `${at < gone.length ? '-' : '+'} ${one}`) };
     }
   }
-  return { name, lines: [shortened(path, [valueText(path, old), valueText(path, next)]).join(' -> ')] };
+  return {
+    name,
+    lines: [shortened(path, [valueText(path, old), valueText(path, next)]).join(' -> ')],
+  };
 }
 
 function without(path: string, list: unknown, others: unknown): readonly string[] {

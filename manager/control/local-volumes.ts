@@ -1,7 +1,19 @@
 /** Local volumes, of which each node has its own: remove them, or make one a cluster volume. */
 import { ClusterError, messageOf, newId, withDeadline } from '#lib';
 import type { Ms } from '#lib';
-import { ConvertVolumeResponse, LocalVolumeAction, MountKind, NodeState, RemoveLocalVolumeResponse, TaskState, VolumeSpec, WorkLocalVolume, fillValidTemplates, isMissing, mountsLocalVolume } from '#proto';
+import {
+  ConvertVolumeResponse,
+  LocalVolumeAction,
+  MountKind,
+  NodeState,
+  RemoveLocalVolumeResponse,
+  TaskState,
+  VolumeSpec,
+  WorkLocalVolume,
+  fillValidTemplates,
+  isMissing,
+  mountsLocalVolume,
+} from '#proto';
 import type { ContainerSpec, Mount, Node, Service, ServiceSpec, Task, TaskSpec } from '#proto';
 import { checkedVolumeSpec } from '#validation';
 import { untilConnected } from '../agent-requests/index.ts';
@@ -223,7 +235,9 @@ export function localVolumeHandlers(options: ControlOptions): LocalVolumeHandler
     },
 
     async convertVolume({ name, nodeRef }, { signal }) {
-      const spec = checkedVolumeSpec(VolumeSpec.create({ name, labels: { [convertedLabel]: 'true' } }));
+      const spec = checkedVolumeSpec(
+        VolumeSpec.create({ name, labels: { [convertedLabel]: 'true' } }),
+      );
       await store.readBarrier(signal);
       // The volume is stored first: until the node has renamed the folder, tasks wait for the data.
       const { id, node } =

@@ -1,13 +1,46 @@
 /** Moves, backs up and restores volume data. */
 import { ClusterError } from '#lib';
-import { AdoptVolumeResponse, Availability, CancelVolumeMoveResponse, MoveVolumeResponse, NodeState, RestoreVolumeResponse, VolumeChunk, VolumeMove, VolumeMovePhase, VolumeSendMode, WorkReceiveVolume, WorkSendVolume, heldCopy, isMissing } from '#proto';
+import type { Ms } from '#lib';
+import {
+  AdoptVolumeResponse,
+  Availability,
+  CancelVolumeMoveResponse,
+  MoveVolumeResponse,
+  NodeState,
+  RestoreVolumeResponse,
+  VolumeChunk,
+  VolumeMove,
+  VolumeMovePhase,
+  VolumeSendMode,
+  WorkReceiveVolume,
+  WorkSendVolume,
+  heldCopy,
+  isMissing,
+} from '#proto';
 import type { Node, RestoreVolumeHeader, RestoreVolumeRequest, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import { parseStoreUrl } from '#validation';
 import { untilConnected } from '../agent-requests/index.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isWanted } from '../tasks/task-state.ts';
-import { NodeTransfers, adoptCopy, cancelMove, companions, endangersKept, isComplete, isRestoredInPlace, isUnprepared, isLost, archiveKey, backupKey, isMountedAnywhere, objectStoreOf, restoredVolume, usersOf, waitingFor } from '../volumes/index.ts';
+import {
+  NodeTransfers,
+  adoptCopy,
+  cancelMove,
+  companions,
+  endangersKept,
+  isComplete,
+  isRestoredInPlace,
+  isUnprepared,
+  isLost,
+  archiveKey,
+  backupKey,
+  isMountedAnywhere,
+  objectStoreOf,
+  restoredVolume,
+  usersOf,
+  waitingFor,
+} from '../volumes/index.ts';
 import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { findNode, findVolume } from './refs.ts';

@@ -17,7 +17,13 @@ import { committed } from './committed.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import { findNode, findVolume } from './refs.ts';
-import { isSameName, ownersOf, requireNoHiddenData, requireNoLocalVolume, requireUnusedVolume } from './volume-users.ts';
+import {
+  isSameName,
+  ownersOf,
+  requireNoHiddenData,
+  requireNoLocalVolume,
+  requireUnusedVolume,
+} from './volume-users.ts';
 
 type VolumeHandlers = Pick<
   ControlHandlers,

@@ -8,7 +8,15 @@
  *   failed  the source has the volume, with the next epoch, and its tasks run there again
  */
 import type { Ms } from '#lib';
-import { Availability, NodeState, PressureKind, VolumeMove, VolumeMovePhase, isMissing, isPresent } from '#proto';
+import {
+  Availability,
+  NodeState,
+  PressureKind,
+  VolumeMove,
+  VolumeMovePhase,
+  isMissing,
+  isPresent,
+} from '#proto';
 import type { FailedMove, Node, Volume, VolumeCopy } from '#proto';
 import { findSuccessor, searchData } from './find-data.ts';
 import type { FoundCopy } from './find-data.ts';
@@ -126,7 +134,9 @@ function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): Volume
   const { newest, isCertain } = searchData(volume, nodes);
   const isOver = facts.emptyAcceptedAtMs < Infinity && facts.nowMs >= startedAtMs + searchDelayMs;
   if (newest !== undefined)
-    return isCertain || isOver ? write(adoptCopy(volume, newest.node.id, nodes, facts.nowMs)) : none;
+    return isCertain || isOver
+      ? write(adoptCopy(volume, newest.node.id, nodes, facts.nowMs))
+      : none;
   const wasUnused = volume.nodeId === '' || volume.isFresh;
   return (isCertain && wasUnused) || isOver ? write(giveUpData(volume, nodes, facts.nowMs)) : none;
 }

@@ -76,13 +76,23 @@ export function isRestoredInPlace(volume: Volume, node: Node): boolean {
 }
 
 /** The volume after an archive was restored on this node. */
-export function restoredVolume(volume: Volume, node: Node, nodes: readonly Node[], nowMs: Ms): Volume {
+export function restoredVolume(
+  volume: Volume,
+  node: Node,
+  nodes: readonly Node[],
+  nowMs: Ms,
+): Volume {
   const before = isRestoredInPlace(volume, node) ? volume : keepCopies(volume, nowMs);
   return withData(before, node.id, unusedEpoch(volume, nodes));
 }
 
 /** The copy that the node reports becomes the volume's data. All others that may be complete are kept. */
-export function adoptCopy(volume: Volume, nodeId: string, nodes: readonly Node[], nowMs: Ms): Volume {
+export function adoptCopy(
+  volume: Volume,
+  nodeId: string,
+  nodes: readonly Node[],
+  nowMs: Ms,
+): Volume {
   const copies = nodes.flatMap((node) => {
     const held = heldCopy(volume, node);
     return held === undefined

@@ -4813,20 +4813,17 @@ export const CreateVolumeRequest: MessageCodec<CreateVolumeRequest> = {
 
 export interface CreateVolumeResponse {
   readonly volume?: Volume | undefined;
-  readonly warnings: readonly string[];
 }
 export const CreateVolumeResponse: MessageCodec<CreateVolumeResponse> = {
   typeName: 'tessera.v1.CreateVolumeResponse',
   fields: [
     { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
-    { name: 'warnings', number: 2, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { warnings: [], ...init };
+    return { ...init };
   },
   write(m, w) {
     if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
-    for (const v of m.warnings) w.uint32(18).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -4841,9 +4838,6 @@ export const CreateVolumeResponse: MessageCodec<CreateVolumeResponse> = {
       switch (tag >>> 3) {
         case 1:
           m.volume = Volume.read(r, r.uint32() + r.pos);
-          break;
-        case 2:
-          m.warnings.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -11679,6 +11673,7 @@ export interface WorkUploadVolume {
   readonly volume?: WorkSendVolume | undefined;
   readonly store?: ObjectStore | undefined;
   readonly keep: number;
+  readonly replacedAtMs: number;
 }
 export const WorkUploadVolume: MessageCodec<WorkUploadVolume> = {
   typeName: 'tessera.v1.WorkUploadVolume',
@@ -11686,14 +11681,16 @@ export const WorkUploadVolume: MessageCodec<WorkUploadVolume> = {
     { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => WorkSendVolume as MessageCodec<never> },
     { name: 'store', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => ObjectStore as MessageCodec<never> },
     { name: 'keep', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'replacedAtMs', number: 4, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { keep: 0, ...init };
+    return { keep: 0, replacedAtMs: 0, ...init };
   },
   write(m, w) {
     if (m.volume !== undefined) WorkSendVolume.write(m.volume, w.uint32(10).fork()).ldelim();
     if (m.store !== undefined) ObjectStore.write(m.store, w.uint32(18).fork()).ldelim();
     if (m.keep !== 0) w.uint32(24).uint32(m.keep);
+    if (m.replacedAtMs !== 0) w.uint32(32).uint64(safe(m.replacedAtMs, 'replacedAtMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -11714,6 +11711,9 @@ export const WorkUploadVolume: MessageCodec<WorkUploadVolume> = {
           break;
         case 3:
           m.keep = r.uint32();
+          break;
+        case 4:
+          m.replacedAtMs = toSafe(r.uint64(), 'replacedAtMs');
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -11888,6 +11888,7 @@ export interface WorkStoreBackup {
   readonly volumeName: string;
   readonly atMs: number;
   readonly keep: number;
+  readonly replacedAtMs: number;
 }
 export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
   typeName: 'tessera.v1.WorkStoreBackup',
@@ -11896,15 +11897,17 @@ export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
     { name: 'volumeName', number: 2, type: 'string', shape: 'one' },
     { name: 'atMs', number: 3, type: 'uint64', shape: 'one' },
     { name: 'keep', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'replacedAtMs', number: 5, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { directory: '', volumeName: '', atMs: 0, keep: 0, ...init };
+    return { directory: '', volumeName: '', atMs: 0, keep: 0, replacedAtMs: 0, ...init };
   },
   write(m, w) {
     if (m.directory !== '') w.uint32(10).string(m.directory);
     if (m.volumeName !== '') w.uint32(18).string(m.volumeName);
     if (m.atMs !== 0) w.uint32(24).uint64(safe(m.atMs, 'atMs'));
     if (m.keep !== 0) w.uint32(32).uint32(m.keep);
+    if (m.replacedAtMs !== 0) w.uint32(40).uint64(safe(m.replacedAtMs, 'replacedAtMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -11928,6 +11931,9 @@ export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
           break;
         case 4:
           m.keep = r.uint32();
+          break;
+        case 5:
+          m.replacedAtMs = toSafe(r.uint64(), 'replacedAtMs');
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -15661,6 +15667,7 @@ export interface Volume {
   readonly isFresh: boolean;
   readonly failedMoves: readonly FailedMove[];
   readonly search?: VolumeSearch | undefined;
+  readonly replacedAtMs: number;
 }
 export const Volume: MessageCodec<Volume> = {
   typeName: 'tessera.v1.Volume',
@@ -15679,9 +15686,10 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'isFresh', number: 21, type: 'bool', shape: 'one' },
     { name: 'failedMoves', number: 22, type: 'object', shape: 'list', message: (): MessageCodec<never> => FailedMove as MessageCodec<never> },
     { name: 'search', number: 23, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeSearch as MessageCodec<never> },
+    { name: 'replacedAtMs', number: 24, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], ...init };
+    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -15698,6 +15706,7 @@ export const Volume: MessageCodec<Volume> = {
     if (m.isFresh !== false) w.uint32(168).bool(m.isFresh);
     for (const v of m.failedMoves) FailedMove.write(v, w.uint32(178).fork()).ldelim();
     if (m.search !== undefined) VolumeSearch.write(m.search, w.uint32(186).fork()).ldelim();
+    if (m.replacedAtMs !== 0) w.uint32(192).uint64(safe(m.replacedAtMs, 'replacedAtMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15751,6 +15760,9 @@ export const Volume: MessageCodec<Volume> = {
           break;
         case 23:
           m.search = VolumeSearch.read(r, r.uint32() + r.pos);
+          break;
+        case 24:
+          m.replacedAtMs = toSafe(r.uint64(), 'replacedAtMs');
           break;
         default:
           keepUnknown(m as Extended, r, tag);

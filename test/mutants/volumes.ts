@@ -21,8 +21,8 @@ export const volumeMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'manager/volumes/plan-volume.ts',
-        find: 'return isCertain || isOver ? write(adoptCopy(volume, newest.node.id, nodes, facts.nowMs)) : none;',
-        replace: 'return write(adoptCopy(volume, newest.node.id, nodes, facts.nowMs));',
+        find: 'return isCertain || isOver',
+        replace: 'return true',
       },
     ],
     suite: sim('volumes', 40),

@@ -328,7 +328,13 @@ test("a removed volume's leftovers after a crash are deleted; failures to delete
 test('an interrupted backup leaves no partial file', async (t) => {
   const host = newHost();
   const directory = join(root, 'backups');
-  const request = { directory, volumeName: 'db', atMs: Date.UTC(2026, 0, 2), keep: 2, replacedAtMs: 0 };
+  const request = {
+    directory,
+    volumeName: 'db',
+    atMs: Date.UTC(2026, 0, 2),
+    keep: 2,
+    replacedAtMs: 0,
+  };
   async function* chunks(isCut: boolean): AsyncGenerator<Uint8Array> {
     yield Buffer.from('rows');
     if (!isCut) return;
@@ -348,7 +354,9 @@ test('an interrupted backup leaves no partial file', async (t) => {
     await host.storeBackup(later, chunks(false), signal);
   }
   t.deepEqual(
-    readdirSync(directory).filter((name) => name.endsWith('.tar')).toSorted(),
+    readdirSync(directory)
+      .filter((name) => name.endsWith('.tar'))
+      .toSorted(),
     [2, 4, 5].map((day) => `db-2026010${day}T000000Z.tar`),
     'retention leaves the backup from before a loss',
   );

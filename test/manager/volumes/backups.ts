@@ -1,6 +1,13 @@
 import test from 'ava';
 import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
-import { Node, NodeDescription, Volume, VolumeBackup, VolumeBackupPolicy, VolumeSpec } from '#proto';
+import {
+  Node,
+  NodeDescription,
+  Volume,
+  VolumeBackup,
+  VolumeBackupPolicy,
+  VolumeSpec,
+} from '#proto';
 import { VolumeBackups, backupDueMs } from '#manager/volumes/volume-backups';
 import { adoptCopy, giveUpData, restoredVolume } from '#manager/volumes/volume-changes';
 import { makeTestStore } from '#test/_support/test-store';
