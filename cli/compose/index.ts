@@ -21,7 +21,7 @@ export interface ReadProject {
   readonly env: ReadonlyMap<string, string>;
   /** Whether an absolute path was written as a relative one, and so refers to the user's machine. */
   readonly isLocal: (path: string) => boolean;
-  /** Such a path, or one inside it, as it is in every checkout: `./data`, `../shared`, `~/.app`. */
+  /** Such a path, or one inside it, as it is in every checkout: `./data`, `../media`, `~/.app`. */
   readonly projectPath: (path: string) => string;
   /** The values in `.env` and in the services' `env_file`, which may be passwords. */
   readonly fileValues: ReadonlySet<string>;

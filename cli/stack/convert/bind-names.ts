@@ -30,7 +30,7 @@ const startOf = (context: Context, segments: readonly string[]): string =>
 const ownSegments = (written: string): readonly string[] =>
   written.split('/').filter((segment) => !['', '.', '..', '~'].includes(segment));
 
-/** As in `./data`, `../shared` or `~/.app`. */
+/** As in `./data`, `../media` or `~/.app`. */
 export const writtenPath = ({ projectPath }: Context, path: string): string =>
   projectPath?.(path) ?? path;
 
