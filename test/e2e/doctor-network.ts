@@ -183,7 +183,8 @@ test.serial(
     const found = await problems(t, 'it is reported', (all) =>
       all.some((one) => one.check === 'tasks'),
     );
-    const problem = found.find(({ check }) => check === 'tasks');
+    // Other hosts may report a lost connection too, if a published port has passed it on to host3.
+    const problem = found.find(({ check, what }) => check === 'tasks' && what.includes('host3'));
     t.regex(
       problem?.what ?? '',
       /^a firewall rule on host3 drops packets from tasks .*to external addresses/,
