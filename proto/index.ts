@@ -65,3 +65,10 @@ export { encodedBy, ownEncoding } from './shared-encoding.ts';
 export { changedUnknown, unknownFields, unknownNumbers, withoutUnknown } from './unknown-fields.ts';
 export { hasRedactedText, hiddenName, redactedText } from './redacted.ts';
 export { hashVerifier } from './password-hash.ts';
+export {
+  downWindowMsDefault,
+  idleMsDefault,
+  replicasMaxOf,
+  replicasOf,
+  withinRange,
+} from './replicas.ts';

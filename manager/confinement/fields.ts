@@ -196,6 +196,10 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.ForwardAuth, 'responseHeaders', {}, 'url'),
   fields(proto.RateLimit, 'requests periodMs'),
   fields(proto.ReplicatedMode, '', {}, 'replicas'),
+  // Quotas count the maximum.
+  fields(proto.AutoscaleSpec, 'min requests idleMs downWindowMs upWindowMs', {}, 'max'),
+  fields(proto.AutoscaleTarget, 'percent amount'),
+  fields(proto.AutoscaleSchedule, 'start end timezone min'),
   fields(proto.ReplicatedJobMode, '', {}, 'completions maxConcurrent'),
   fields(proto.GlobalMode, ''),
   fields(proto.GlobalJobMode, ''),

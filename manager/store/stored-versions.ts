@@ -75,6 +75,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'StoreAction.auditRecord': 4,
   'StoreAction.auditRefusal': 4,
   'RevisionInfo.author': 4,
+  'ServiceSpec.autoscale': 5,
+  'Service.autoscaleStatus': 5,
 };
 
 /** Set by the cluster itself, in fields of stored objects: omitted below this cluster version. */

@@ -1,9 +1,10 @@
 /** Service settings with defaults applied. */
 import type { Ms } from '#lib';
 import { FailureAction, PublishMode, StartOrder, UpdateOrder, VolumeLossAction } from '#proto';
+import { replicasOf } from '#proto';
 import type { PortConfig, Service, TaskSpec, Toleration, UpdateConfig } from '#proto';
 
-export { restartConfigOf } from '#proto';
+export { replicasOf, restartConfigOf } from '#proto';
 export type { RestartConfig } from '#proto';
 
 /** Default monitoring time of an update: how long a new task must run to count as successful. */
@@ -37,13 +38,6 @@ export function isOrdered({ spec }: Service): boolean {
 export function keepsAddresses(service: Service | undefined, slot: number): boolean {
   if (service === undefined || service.isRemoving || !isOrdered(service)) return false;
   return slot > 0 && slot <= replicasOf(service);
-}
-
-/** Number of replicas, or of completions of a job. */
-export function replicasOf(service: Service): number {
-  const mode = service.spec?.mode;
-  if (mode?.kind === 'replicatedJob') return mode.replicatedJob.completions;
-  return mode?.kind === 'replicated' ? mode.replicated.replicas : 0;
 }
 
 /** Whether its tasks start with an empty volume if the data is lost. */

@@ -2990,6 +2990,270 @@ export const ListAuditRecordsResponse: MessageCodec<ListAuditRecordsResponse> = 
   },
 };
 
+export interface AutoscaleSpec {
+  readonly min: number;
+  readonly max: number;
+  readonly cpu?: AutoscaleTarget | undefined;
+  readonly memory?: AutoscaleTarget | undefined;
+  readonly requests: number;
+  readonly idleMs: number;
+  readonly schedules: readonly AutoscaleSchedule[];
+  readonly downWindowMs?: number | undefined;
+  readonly upWindowMs: number;
+}
+export const AutoscaleSpec: MessageCodec<AutoscaleSpec> = {
+  typeName: 'tessera.v1.AutoscaleSpec',
+  fields: [
+    { name: 'min', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'max', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'cpu', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleTarget as MessageCodec<never> },
+    { name: 'memory', number: 4, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleTarget as MessageCodec<never> },
+    { name: 'requests', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'idleMs', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'schedules', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => AutoscaleSchedule as MessageCodec<never> },
+    { name: 'downWindowMs', number: 8, type: 'uint64', shape: 'one' },
+    { name: 'upWindowMs', number: 9, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { min: 0, max: 0, requests: 0, idleMs: 0, schedules: [], upWindowMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.min !== 0) w.uint32(8).uint32(m.min);
+    if (m.max !== 0) w.uint32(16).uint32(m.max);
+    if (m.cpu !== undefined) AutoscaleTarget.write(m.cpu, w.uint32(26).fork()).ldelim();
+    if (m.memory !== undefined) AutoscaleTarget.write(m.memory, w.uint32(34).fork()).ldelim();
+    if (m.requests !== 0) w.uint32(40).uint32(m.requests);
+    if (m.idleMs !== 0) w.uint32(48).uint64(safe(m.idleMs, 'idleMs'));
+    for (const v of m.schedules) AutoscaleSchedule.write(v, w.uint32(58).fork()).ldelim();
+    if (m.downWindowMs !== undefined) w.uint32(64).uint64(safe(m.downWindowMs, 'downWindowMs'));
+    if (m.upWindowMs !== 0) w.uint32(72).uint64(safe(m.upWindowMs, 'upWindowMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AutoscaleSpec.write, m);
+  },
+  read(r, end) {
+    const m = AutoscaleSpec.create() as Mutable<AutoscaleSpec>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.min = r.uint32();
+          break;
+        case 2:
+          m.max = r.uint32();
+          break;
+        case 3:
+          m.cpu = AutoscaleTarget.read(r, r.uint32() + r.pos);
+          break;
+        case 4:
+          m.memory = AutoscaleTarget.read(r, r.uint32() + r.pos);
+          break;
+        case 5:
+          m.requests = r.uint32();
+          break;
+        case 6:
+          m.idleMs = toSafe(r.uint64(), 'idleMs');
+          break;
+        case 7:
+          m.schedules.push(AutoscaleSchedule.read(r, r.uint32() + r.pos));
+          break;
+        case 8:
+          m.downWindowMs = toSafe(r.uint64(), 'downWindowMs');
+          break;
+        case 9:
+          m.upWindowMs = toSafe(r.uint64(), 'upWindowMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AutoscaleSpec;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AutoscaleSpec.read(r, r.len);
+  },
+};
+
+export interface AutoscaleTarget {
+  readonly target?:
+    | { readonly kind: 'percent'; readonly percent: number }
+    | { readonly kind: 'amount'; readonly amount: number }
+    | undefined;
+}
+export const AutoscaleTarget: MessageCodec<AutoscaleTarget> = {
+  typeName: 'tessera.v1.AutoscaleTarget',
+  fields: [
+    { name: 'percent', number: 1, type: 'uint32', shape: 'one', oneof: 'target' },
+    { name: 'amount', number: 2, type: 'uint64', shape: 'one', oneof: 'target' },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    switch (m.target?.kind) {
+      case 'percent':
+        w.uint32(8).uint32(m.target.percent);
+        break;
+      case 'amount':
+        w.uint32(16).uint64(safe(m.target.amount, 'amount'));
+        break;
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AutoscaleTarget.write, m);
+  },
+  read(r, end) {
+    const m = AutoscaleTarget.create() as Mutable<AutoscaleTarget>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.target = { kind: 'percent', percent: r.uint32() };
+          break;
+        case 2:
+          m.target = { kind: 'amount', amount: toSafe(r.uint64(), 'amount') };
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AutoscaleTarget;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AutoscaleTarget.read(r, r.len);
+  },
+};
+
+export interface AutoscaleSchedule {
+  readonly start: string;
+  readonly end: string;
+  readonly timezone: string;
+  readonly min: number;
+}
+export const AutoscaleSchedule: MessageCodec<AutoscaleSchedule> = {
+  typeName: 'tessera.v1.AutoscaleSchedule',
+  fields: [
+    { name: 'start', number: 1, type: 'string', shape: 'one' },
+    { name: 'end', number: 2, type: 'string', shape: 'one' },
+    { name: 'timezone', number: 3, type: 'string', shape: 'one' },
+    { name: 'min', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { start: '', end: '', timezone: '', min: 0, ...init };
+  },
+  write(m, w) {
+    if (m.start !== '') w.uint32(10).string(m.start);
+    if (m.end !== '') w.uint32(18).string(m.end);
+    if (m.timezone !== '') w.uint32(26).string(m.timezone);
+    if (m.min !== 0) w.uint32(32).uint32(m.min);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AutoscaleSchedule.write, m);
+  },
+  read(r, end) {
+    const m = AutoscaleSchedule.create() as Mutable<AutoscaleSchedule>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.start = r.string();
+          break;
+        case 2:
+          m.end = r.string();
+          break;
+        case 3:
+          m.timezone = r.string();
+          break;
+        case 4:
+          m.min = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AutoscaleSchedule;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AutoscaleSchedule.read(r, r.len);
+  },
+};
+
+export interface AutoscaleStatus {
+  readonly replicas: number;
+  readonly previousReplicas: number;
+  readonly changedAtMs: number;
+  readonly reason: string;
+  readonly atMaxSinceMs: number;
+}
+export const AutoscaleStatus: MessageCodec<AutoscaleStatus> = {
+  typeName: 'tessera.v1.AutoscaleStatus',
+  fields: [
+    { name: 'replicas', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'previousReplicas', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'changedAtMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'reason', number: 4, type: 'string', shape: 'one' },
+    { name: 'atMaxSinceMs', number: 5, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { replicas: 0, previousReplicas: 0, changedAtMs: 0, reason: '', atMaxSinceMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.replicas !== 0) w.uint32(8).uint32(m.replicas);
+    if (m.previousReplicas !== 0) w.uint32(16).uint32(m.previousReplicas);
+    if (m.changedAtMs !== 0) w.uint32(24).uint64(safe(m.changedAtMs, 'changedAtMs'));
+    if (m.reason !== '') w.uint32(34).string(m.reason);
+    if (m.atMaxSinceMs !== 0) w.uint32(40).uint64(safe(m.atMaxSinceMs, 'atMaxSinceMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AutoscaleStatus.write, m);
+  },
+  read(r, end) {
+    const m = AutoscaleStatus.create() as Mutable<AutoscaleStatus>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.replicas = r.uint32();
+          break;
+        case 2:
+          m.previousReplicas = r.uint32();
+          break;
+        case 3:
+          m.changedAtMs = toSafe(r.uint64(), 'changedAtMs');
+          break;
+        case 4:
+          m.reason = r.string();
+          break;
+        case 5:
+          m.atMaxSinceMs = toSafe(r.uint64(), 'atMaxSinceMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AutoscaleStatus;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AutoscaleStatus.read(r, r.len);
+  },
+};
+
 export interface GetRootCertificateRequest {
 }
 export const GetRootCertificateRequest: MessageCodec<GetRootCertificateRequest> = {
@@ -19074,6 +19338,7 @@ export interface Service {
   readonly skippedVersion: number;
   readonly isStopped: boolean;
   readonly authPorts: readonly number[];
+  readonly autoscaleStatus?: AutoscaleStatus | undefined;
 }
 export const Service: MessageCodec<Service> = {
   typeName: 'tessera.v1.Service',
@@ -19094,6 +19359,7 @@ export const Service: MessageCodec<Service> = {
     { name: 'skippedVersion', number: 101, type: 'uint64', shape: 'one' },
     { name: 'isStopped', number: 102, type: 'bool', shape: 'one' },
     { name: 'authPorts', number: 110, type: 'uint32', shape: 'list' },
+    { name: 'autoscaleStatus', number: 230, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleStatus as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', specVersion: 0, isRemoving: false, imageDigests: [], previousImageDigests: [], skippedVersion: 0, isStopped: false, authPorts: [], ...init };
@@ -19119,6 +19385,7 @@ export const Service: MessageCodec<Service> = {
       for (const v of m.authPorts) w.uint32(v);
       w.ldelim();
     }
+    if (m.autoscaleStatus !== undefined) AutoscaleStatus.write(m.autoscaleStatus, w.uint32(1842).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -19181,6 +19448,9 @@ export const Service: MessageCodec<Service> = {
             const stop = r.uint32() + r.pos;
             while (r.pos < stop) m.authPorts.push(r.uint32());
           } else m.authPorts.push(r.uint32());
+          break;
+        case 230:
+          m.autoscaleStatus = AutoscaleStatus.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -19644,6 +19914,7 @@ export interface ServiceSpec {
   readonly volumeLoss?: VolumeLossAction | undefined;
   readonly dependsOn: readonly ServiceDependency[];
   readonly routes: readonly Route[];
+  readonly autoscale?: AutoscaleSpec | undefined;
   readonly mode?:
     | { readonly kind: 'replicated'; readonly replicated: ReplicatedMode }
     | { readonly kind: 'global'; readonly global: GlobalMode }
@@ -19671,6 +19942,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     { name: 'volumeLoss', number: 90, type: 'object', shape: 'one', names: VolumeLossActionNames },
     { name: 'dependsOn', number: 100, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceDependency as MessageCodec<never> },
     { name: 'routes', number: 110, type: 'object', shape: 'list', message: (): MessageCodec<never> => Route as MessageCodec<never> },
+    { name: 'autoscale', number: 230, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleSpec as MessageCodec<never> },
   ],
   create(init) {
     return { name: '', labels: {}, allowFrom: [], startOrder: 0, dependsOn: [], routes: [], ...init };
@@ -19694,6 +19966,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     if (m.volumeLoss !== undefined) w.uint32(720).int32(m.volumeLoss);
     for (const v of m.dependsOn) ServiceDependency.write(v, w.uint32(802).fork()).ldelim();
     for (const v of m.routes) Route.write(v, w.uint32(882).fork()).ldelim();
+    if (m.autoscale !== undefined) AutoscaleSpec.write(m.autoscale, w.uint32(1842).fork()).ldelim();
     switch (m.mode?.kind) {
       case 'replicated':
         ReplicatedMode.write(m.mode.replicated, w.uint32(34).fork()).ldelim();
@@ -19770,6 +20043,9 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
           break;
         case 110:
           m.routes.push(Route.read(r, r.uint32() + r.pos));
+          break;
+        case 230:
+          m.autoscale = AutoscaleSpec.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24322,6 +24598,7 @@ export interface ExplainPlacementResponse {
   readonly desired: number;
   readonly running: number;
   readonly notes: readonly string[];
+  readonly autoscaling: readonly string[];
 }
 export const ExplainPlacementResponse: MessageCodec<ExplainPlacementResponse> = {
   typeName: 'tessera.v1.ExplainPlacementResponse',
@@ -24333,9 +24610,10 @@ export const ExplainPlacementResponse: MessageCodec<ExplainPlacementResponse> = 
     { name: 'desired', number: 5, type: 'uint32', shape: 'one' },
     { name: 'running', number: 6, type: 'uint32', shape: 'one' },
     { name: 'notes', number: 7, type: 'string', shape: 'list' },
+    { name: 'autoscaling', number: 230, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { serviceId: '', serviceName: '', explanations: [], isService: false, desired: 0, running: 0, notes: [], ...init };
+    return { serviceId: '', serviceName: '', explanations: [], isService: false, desired: 0, running: 0, notes: [], autoscaling: [], ...init };
   },
   write(m, w) {
     if (m.serviceId !== '') w.uint32(10).string(m.serviceId);
@@ -24345,6 +24623,7 @@ export const ExplainPlacementResponse: MessageCodec<ExplainPlacementResponse> = 
     if (m.desired !== 0) w.uint32(40).uint32(m.desired);
     if (m.running !== 0) w.uint32(48).uint32(m.running);
     for (const v of m.notes) w.uint32(58).string(v);
+    for (const v of m.autoscaling) w.uint32(1842).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24377,6 +24656,9 @@ export const ExplainPlacementResponse: MessageCodec<ExplainPlacementResponse> = 
           break;
         case 7:
           m.notes.push(r.string());
+          break;
+        case 230:
+          m.autoscaling.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
