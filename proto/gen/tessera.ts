@@ -37,6 +37,51 @@ export const CredentialKindNames: Readonly<Record<number, string>> = {
 };
 
 
+export const AlertState = {
+  PENDING: 0,
+  FIRING: 1,
+  RESOLVED: 2,
+  INHIBITED: 3,
+} as const;
+export type AlertState = (typeof AlertState)[keyof typeof AlertState];
+export const AlertStateNames: Readonly<Record<number, string>> = {
+  0: 'PENDING',
+  1: 'FIRING',
+  2: 'RESOLVED',
+  3: 'INHIBITED',
+};
+
+
+export const AlertSeverity = {
+  WARNING: 0,
+  CRITICAL: 1,
+} as const;
+export type AlertSeverity = (typeof AlertSeverity)[keyof typeof AlertSeverity];
+export const AlertSeverityNames: Readonly<Record<number, string>> = {
+  0: 'WARNING',
+  1: 'CRITICAL',
+};
+
+
+export const AlertChannelType = {
+  WEBHOOK: 0,
+  SLACK: 1,
+  DISCORD: 2,
+  NTFY: 3,
+  SMTP: 4,
+  HEARTBEAT: 5,
+} as const;
+export type AlertChannelType = (typeof AlertChannelType)[keyof typeof AlertChannelType];
+export const AlertChannelTypeNames: Readonly<Record<number, string>> = {
+  0: 'WEBHOOK',
+  1: 'SLACK',
+  2: 'DISCORD',
+  3: 'NTFY',
+  4: 'SMTP',
+  5: 'HEARTBEAT',
+};
+
+
 export const WatchEventKind = {
   CREATE: 0,
   UPDATE: 1,
@@ -2703,6 +2748,1170 @@ export const LiveTasks: MessageCodec<LiveTasks> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return LiveTasks.read(r, r.len);
+  },
+};
+
+export interface AlertObject {
+  readonly type: string;
+  readonly id: string;
+  readonly name: string;
+}
+export const AlertObject: MessageCodec<AlertObject> = {
+  typeName: 'tessera.v1.AlertObject',
+  fields: [
+    { name: 'type', number: 1, type: 'string', shape: 'one' },
+    { name: 'id', number: 2, type: 'string', shape: 'one' },
+    { name: 'name', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { type: '', id: '', name: '', ...init };
+  },
+  write(m, w) {
+    if (m.type !== '') w.uint32(10).string(m.type);
+    if (m.id !== '') w.uint32(18).string(m.id);
+    if (m.name !== '') w.uint32(26).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertObject.write, m);
+  },
+  read(r, end) {
+    const m = AlertObject.create() as Mutable<AlertObject>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.type = r.string();
+          break;
+        case 2:
+          m.id = r.string();
+          break;
+        case 3:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertObject;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertObject.read(r, r.len);
+  },
+};
+
+export interface Alert {
+  readonly id: string;
+  readonly meta?: Meta | undefined;
+  readonly kind: string;
+  readonly state: AlertState;
+  readonly severity: AlertSeverity;
+  readonly object?: AlertObject | undefined;
+  readonly stack: string;
+  readonly summary: string;
+  readonly cause: string;
+  readonly remedy: string;
+  readonly sinceMs: number;
+  readonly firedAtMs: number;
+  readonly resolvedAtMs: number;
+  readonly resolution: string;
+  readonly occurrence: string;
+  readonly firingSequence: number;
+  readonly resolvedSequence: number;
+  readonly silencedUntilMs: number;
+}
+export const Alert: MessageCodec<Alert> = {
+  typeName: 'tessera.v1.Alert',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'meta', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => Meta as MessageCodec<never> },
+    { name: 'kind', number: 3, type: 'string', shape: 'one' },
+    { name: 'state', number: 4, type: 'object', shape: 'one', names: AlertStateNames },
+    { name: 'severity', number: 5, type: 'object', shape: 'one', names: AlertSeverityNames },
+    { name: 'object', number: 6, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertObject as MessageCodec<never> },
+    { name: 'stack', number: 7, type: 'string', shape: 'one' },
+    { name: 'summary', number: 8, type: 'string', shape: 'one' },
+    { name: 'cause', number: 9, type: 'string', shape: 'one' },
+    { name: 'remedy', number: 10, type: 'string', shape: 'one' },
+    { name: 'sinceMs', number: 11, type: 'uint64', shape: 'one' },
+    { name: 'firedAtMs', number: 12, type: 'uint64', shape: 'one' },
+    { name: 'resolvedAtMs', number: 13, type: 'uint64', shape: 'one' },
+    { name: 'resolution', number: 14, type: 'string', shape: 'one' },
+    { name: 'occurrence', number: 15, type: 'string', shape: 'one' },
+    { name: 'firingSequence', number: 16, type: 'uint64', shape: 'one' },
+    { name: 'resolvedSequence', number: 17, type: 'uint64', shape: 'one' },
+    { name: 'silencedUntilMs', number: 18, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', kind: '', state: 0, severity: 0, stack: '', summary: '', cause: '', remedy: '', sinceMs: 0, firedAtMs: 0, resolvedAtMs: 0, resolution: '', occurrence: '', firingSequence: 0, resolvedSequence: 0, silencedUntilMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.meta !== undefined) Meta.write(m.meta, w.uint32(18).fork()).ldelim();
+    if (m.kind !== '') w.uint32(26).string(m.kind);
+    if (m.state !== 0) w.uint32(32).int32(m.state);
+    if (m.severity !== 0) w.uint32(40).int32(m.severity);
+    if (m.object !== undefined) AlertObject.write(m.object, w.uint32(50).fork()).ldelim();
+    if (m.stack !== '') w.uint32(58).string(m.stack);
+    if (m.summary !== '') w.uint32(66).string(m.summary);
+    if (m.cause !== '') w.uint32(74).string(m.cause);
+    if (m.remedy !== '') w.uint32(82).string(m.remedy);
+    if (m.sinceMs !== 0) w.uint32(88).uint64(safe(m.sinceMs, 'sinceMs'));
+    if (m.firedAtMs !== 0) w.uint32(96).uint64(safe(m.firedAtMs, 'firedAtMs'));
+    if (m.resolvedAtMs !== 0) w.uint32(104).uint64(safe(m.resolvedAtMs, 'resolvedAtMs'));
+    if (m.resolution !== '') w.uint32(114).string(m.resolution);
+    if (m.occurrence !== '') w.uint32(122).string(m.occurrence);
+    if (m.firingSequence !== 0) w.uint32(128).uint64(safe(m.firingSequence, 'firingSequence'));
+    if (m.resolvedSequence !== 0) w.uint32(136).uint64(safe(m.resolvedSequence, 'resolvedSequence'));
+    if (m.silencedUntilMs !== 0) w.uint32(144).uint64(safe(m.silencedUntilMs, 'silencedUntilMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(Alert.write, m);
+  },
+  read(r, end) {
+    const m = Alert.create() as Mutable<Alert>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.meta = Meta.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.kind = r.string();
+          break;
+        case 4:
+          m.state = r.int32() as AlertState;
+          break;
+        case 5:
+          m.severity = r.int32() as AlertSeverity;
+          break;
+        case 6:
+          m.object = AlertObject.read(r, r.uint32() + r.pos);
+          break;
+        case 7:
+          m.stack = r.string();
+          break;
+        case 8:
+          m.summary = r.string();
+          break;
+        case 9:
+          m.cause = r.string();
+          break;
+        case 10:
+          m.remedy = r.string();
+          break;
+        case 11:
+          m.sinceMs = toSafe(r.uint64(), 'sinceMs');
+          break;
+        case 12:
+          m.firedAtMs = toSafe(r.uint64(), 'firedAtMs');
+          break;
+        case 13:
+          m.resolvedAtMs = toSafe(r.uint64(), 'resolvedAtMs');
+          break;
+        case 14:
+          m.resolution = r.string();
+          break;
+        case 15:
+          m.occurrence = r.string();
+          break;
+        case 16:
+          m.firingSequence = toSafe(r.uint64(), 'firingSequence');
+          break;
+        case 17:
+          m.resolvedSequence = toSafe(r.uint64(), 'resolvedSequence');
+          break;
+        case 18:
+          m.silencedUntilMs = toSafe(r.uint64(), 'silencedUntilMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as Alert;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return Alert.read(r, r.len);
+  },
+};
+
+export interface AlertRule {
+  readonly id: string;
+  readonly meta?: Meta | undefined;
+  readonly afterMs: number;
+  readonly defaultAfterMs: number;
+  readonly description: string;
+}
+export const AlertRule: MessageCodec<AlertRule> = {
+  typeName: 'tessera.v1.AlertRule',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'meta', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => Meta as MessageCodec<never> },
+    { name: 'afterMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'defaultAfterMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'description', number: 5, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', afterMs: 0, defaultAfterMs: 0, description: '', ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.meta !== undefined) Meta.write(m.meta, w.uint32(18).fork()).ldelim();
+    if (m.afterMs !== 0) w.uint32(24).uint64(safe(m.afterMs, 'afterMs'));
+    if (m.defaultAfterMs !== 0) w.uint32(32).uint64(safe(m.defaultAfterMs, 'defaultAfterMs'));
+    if (m.description !== '') w.uint32(42).string(m.description);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertRule.write, m);
+  },
+  read(r, end) {
+    const m = AlertRule.create() as Mutable<AlertRule>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.meta = Meta.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.afterMs = toSafe(r.uint64(), 'afterMs');
+          break;
+        case 4:
+          m.defaultAfterMs = toSafe(r.uint64(), 'defaultAfterMs');
+          break;
+        case 5:
+          m.description = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertRule;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertRule.read(r, r.len);
+  },
+};
+
+export interface AlertSilence {
+  readonly id: string;
+  readonly meta?: Meta | undefined;
+  readonly kind: string;
+  readonly object?: AlertObject | undefined;
+  readonly stack: string;
+  readonly untilMs: number;
+  readonly comment: string;
+}
+export const AlertSilence: MessageCodec<AlertSilence> = {
+  typeName: 'tessera.v1.AlertSilence',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'meta', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => Meta as MessageCodec<never> },
+    { name: 'kind', number: 3, type: 'string', shape: 'one' },
+    { name: 'object', number: 4, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertObject as MessageCodec<never> },
+    { name: 'stack', number: 5, type: 'string', shape: 'one' },
+    { name: 'untilMs', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'comment', number: 7, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', kind: '', stack: '', untilMs: 0, comment: '', ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.meta !== undefined) Meta.write(m.meta, w.uint32(18).fork()).ldelim();
+    if (m.kind !== '') w.uint32(26).string(m.kind);
+    if (m.object !== undefined) AlertObject.write(m.object, w.uint32(34).fork()).ldelim();
+    if (m.stack !== '') w.uint32(42).string(m.stack);
+    if (m.untilMs !== 0) w.uint32(48).uint64(safe(m.untilMs, 'untilMs'));
+    if (m.comment !== '') w.uint32(58).string(m.comment);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertSilence.write, m);
+  },
+  read(r, end) {
+    const m = AlertSilence.create() as Mutable<AlertSilence>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.meta = Meta.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.kind = r.string();
+          break;
+        case 4:
+          m.object = AlertObject.read(r, r.uint32() + r.pos);
+          break;
+        case 5:
+          m.stack = r.string();
+          break;
+        case 6:
+          m.untilMs = toSafe(r.uint64(), 'untilMs');
+          break;
+        case 7:
+          m.comment = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertSilence;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertSilence.read(r, r.len);
+  },
+};
+
+export interface AlertChannelSpec {
+  readonly name: string;
+  readonly type: AlertChannelType;
+  readonly address: string;
+  readonly caPem: string;
+  readonly sender: string;
+  readonly recipients: readonly string[];
+  readonly periodMs: number;
+}
+export const AlertChannelSpec: MessageCodec<AlertChannelSpec> = {
+  typeName: 'tessera.v1.AlertChannelSpec',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'type', number: 2, type: 'object', shape: 'one', names: AlertChannelTypeNames },
+    { name: 'address', number: 3, type: 'string', shape: 'one' },
+    { name: 'caPem', number: 4, type: 'string', shape: 'one' },
+    { name: 'sender', number: 5, type: 'string', shape: 'one' },
+    { name: 'recipients', number: 6, type: 'string', shape: 'list' },
+    { name: 'periodMs', number: 7, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', type: 0, address: '', caPem: '', sender: '', recipients: [], periodMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.type !== 0) w.uint32(16).int32(m.type);
+    if (m.address !== '') w.uint32(26).string(m.address);
+    if (m.caPem !== '') w.uint32(34).string(m.caPem);
+    if (m.sender !== '') w.uint32(42).string(m.sender);
+    for (const v of m.recipients) w.uint32(50).string(v);
+    if (m.periodMs !== 0) w.uint32(56).uint64(safe(m.periodMs, 'periodMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertChannelSpec.write, m);
+  },
+  read(r, end) {
+    const m = AlertChannelSpec.create() as Mutable<AlertChannelSpec>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.type = r.int32() as AlertChannelType;
+          break;
+        case 3:
+          m.address = r.string();
+          break;
+        case 4:
+          m.caPem = r.string();
+          break;
+        case 5:
+          m.sender = r.string();
+          break;
+        case 6:
+          m.recipients.push(r.string());
+          break;
+        case 7:
+          m.periodMs = toSafe(r.uint64(), 'periodMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertChannelSpec;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertChannelSpec.read(r, r.len);
+  },
+};
+
+export interface AlertChannel {
+  readonly id: string;
+  readonly meta?: Meta | undefined;
+  readonly spec?: AlertChannelSpec | undefined;
+  readonly signingSecret: string;
+  readonly delivery?: AlertDelivery | undefined;
+}
+export const AlertChannel: MessageCodec<AlertChannel> = {
+  typeName: 'tessera.v1.AlertChannel',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'meta', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => Meta as MessageCodec<never> },
+    { name: 'spec', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertChannelSpec as MessageCodec<never> },
+    { name: 'signingSecret', number: 4, type: 'string', shape: 'one' },
+    { name: 'delivery', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertDelivery as MessageCodec<never> },
+  ],
+  create(init) {
+    return { id: '', signingSecret: '', ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.meta !== undefined) Meta.write(m.meta, w.uint32(18).fork()).ldelim();
+    if (m.spec !== undefined) AlertChannelSpec.write(m.spec, w.uint32(26).fork()).ldelim();
+    if (m.signingSecret !== '') w.uint32(34).string(m.signingSecret);
+    if (m.delivery !== undefined) AlertDelivery.write(m.delivery, w.uint32(42).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertChannel.write, m);
+  },
+  read(r, end) {
+    const m = AlertChannel.create() as Mutable<AlertChannel>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.meta = Meta.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.spec = AlertChannelSpec.read(r, r.uint32() + r.pos);
+          break;
+        case 4:
+          m.signingSecret = r.string();
+          break;
+        case 5:
+          m.delivery = AlertDelivery.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertChannel;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertChannel.read(r, r.len);
+  },
+};
+
+export interface AlertDelivery {
+  readonly startSequence: number;
+  readonly sentSequence: number;
+  readonly sendingSequence: number;
+  readonly sentAtMs: number;
+  readonly failureCount: number;
+  readonly failingSinceMs: number;
+  readonly error: string;
+  readonly retryAtMs: number;
+  readonly waitingCount: number;
+}
+export const AlertDelivery: MessageCodec<AlertDelivery> = {
+  typeName: 'tessera.v1.AlertDelivery',
+  fields: [
+    { name: 'startSequence', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'sentSequence', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'sendingSequence', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'sentAtMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'failureCount', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'failingSinceMs', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'error', number: 7, type: 'string', shape: 'one' },
+    { name: 'retryAtMs', number: 8, type: 'uint64', shape: 'one' },
+    { name: 'waitingCount', number: 9, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { startSequence: 0, sentSequence: 0, sendingSequence: 0, sentAtMs: 0, failureCount: 0, failingSinceMs: 0, error: '', retryAtMs: 0, waitingCount: 0, ...init };
+  },
+  write(m, w) {
+    if (m.startSequence !== 0) w.uint32(8).uint64(safe(m.startSequence, 'startSequence'));
+    if (m.sentSequence !== 0) w.uint32(16).uint64(safe(m.sentSequence, 'sentSequence'));
+    if (m.sendingSequence !== 0) w.uint32(24).uint64(safe(m.sendingSequence, 'sendingSequence'));
+    if (m.sentAtMs !== 0) w.uint32(32).uint64(safe(m.sentAtMs, 'sentAtMs'));
+    if (m.failureCount !== 0) w.uint32(40).uint32(m.failureCount);
+    if (m.failingSinceMs !== 0) w.uint32(48).uint64(safe(m.failingSinceMs, 'failingSinceMs'));
+    if (m.error !== '') w.uint32(58).string(m.error);
+    if (m.retryAtMs !== 0) w.uint32(64).uint64(safe(m.retryAtMs, 'retryAtMs'));
+    if (m.waitingCount !== 0) w.uint32(72).uint32(m.waitingCount);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertDelivery.write, m);
+  },
+  read(r, end) {
+    const m = AlertDelivery.create() as Mutable<AlertDelivery>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.startSequence = toSafe(r.uint64(), 'startSequence');
+          break;
+        case 2:
+          m.sentSequence = toSafe(r.uint64(), 'sentSequence');
+          break;
+        case 3:
+          m.sendingSequence = toSafe(r.uint64(), 'sendingSequence');
+          break;
+        case 4:
+          m.sentAtMs = toSafe(r.uint64(), 'sentAtMs');
+          break;
+        case 5:
+          m.failureCount = r.uint32();
+          break;
+        case 6:
+          m.failingSinceMs = toSafe(r.uint64(), 'failingSinceMs');
+          break;
+        case 7:
+          m.error = r.string();
+          break;
+        case 8:
+          m.retryAtMs = toSafe(r.uint64(), 'retryAtMs');
+          break;
+        case 9:
+          m.waitingCount = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertDelivery;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertDelivery.read(r, r.len);
+  },
+};
+
+export interface ListAlertsRequest {
+  readonly includesResolved: boolean;
+}
+export const ListAlertsRequest: MessageCodec<ListAlertsRequest> = {
+  typeName: 'tessera.v1.ListAlertsRequest',
+  fields: [
+    { name: 'includesResolved', number: 1, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { includesResolved: false, ...init };
+  },
+  write(m, w) {
+    if (m.includesResolved !== false) w.uint32(8).bool(m.includesResolved);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAlertsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListAlertsRequest.create() as Mutable<ListAlertsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.includesResolved = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAlertsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAlertsRequest.read(r, r.len);
+  },
+};
+
+export interface ListAlertsResponse {
+  readonly alerts: readonly Alert[];
+  readonly omittedCount: number;
+  readonly silences: readonly AlertSilence[];
+  readonly hasChannels: boolean;
+}
+export const ListAlertsResponse: MessageCodec<ListAlertsResponse> = {
+  typeName: 'tessera.v1.ListAlertsResponse',
+  fields: [
+    { name: 'alerts', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => Alert as MessageCodec<never> },
+    { name: 'omittedCount', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'silences', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => AlertSilence as MessageCodec<never> },
+    { name: 'hasChannels', number: 4, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { alerts: [], omittedCount: 0, silences: [], hasChannels: false, ...init };
+  },
+  write(m, w) {
+    for (const v of m.alerts) Alert.write(v, w.uint32(10).fork()).ldelim();
+    if (m.omittedCount !== 0) w.uint32(16).uint32(m.omittedCount);
+    for (const v of m.silences) AlertSilence.write(v, w.uint32(26).fork()).ldelim();
+    if (m.hasChannels !== false) w.uint32(32).bool(m.hasChannels);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAlertsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListAlertsResponse.create() as Mutable<ListAlertsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.alerts.push(Alert.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.omittedCount = r.uint32();
+          break;
+        case 3:
+          m.silences.push(AlertSilence.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.hasChannels = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAlertsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAlertsResponse.read(r, r.len);
+  },
+};
+
+export interface CreateAlertSilenceRequest {
+  readonly ref: string;
+  readonly kind: string;
+  readonly objectType: string;
+  readonly objectRef: string;
+  readonly stack: string;
+  readonly durationMs: number;
+  readonly comment: string;
+}
+export const CreateAlertSilenceRequest: MessageCodec<CreateAlertSilenceRequest> = {
+  typeName: 'tessera.v1.CreateAlertSilenceRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'kind', number: 2, type: 'string', shape: 'one' },
+    { name: 'objectType', number: 3, type: 'string', shape: 'one' },
+    { name: 'objectRef', number: 4, type: 'string', shape: 'one' },
+    { name: 'stack', number: 5, type: 'string', shape: 'one' },
+    { name: 'durationMs', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'comment', number: 7, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', kind: '', objectType: '', objectRef: '', stack: '', durationMs: 0, comment: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.kind !== '') w.uint32(18).string(m.kind);
+    if (m.objectType !== '') w.uint32(26).string(m.objectType);
+    if (m.objectRef !== '') w.uint32(34).string(m.objectRef);
+    if (m.stack !== '') w.uint32(42).string(m.stack);
+    if (m.durationMs !== 0) w.uint32(48).uint64(safe(m.durationMs, 'durationMs'));
+    if (m.comment !== '') w.uint32(58).string(m.comment);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateAlertSilenceRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateAlertSilenceRequest.create() as Mutable<CreateAlertSilenceRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.kind = r.string();
+          break;
+        case 3:
+          m.objectType = r.string();
+          break;
+        case 4:
+          m.objectRef = r.string();
+          break;
+        case 5:
+          m.stack = r.string();
+          break;
+        case 6:
+          m.durationMs = toSafe(r.uint64(), 'durationMs');
+          break;
+        case 7:
+          m.comment = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateAlertSilenceRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateAlertSilenceRequest.read(r, r.len);
+  },
+};
+
+export interface CreateAlertSilenceResponse {
+  readonly silence?: AlertSilence | undefined;
+}
+export const CreateAlertSilenceResponse: MessageCodec<CreateAlertSilenceResponse> = {
+  typeName: 'tessera.v1.CreateAlertSilenceResponse',
+  fields: [
+    { name: 'silence', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertSilence as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.silence !== undefined) AlertSilence.write(m.silence, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateAlertSilenceResponse.write, m);
+  },
+  read(r, end) {
+    const m = CreateAlertSilenceResponse.create() as Mutable<CreateAlertSilenceResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.silence = AlertSilence.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateAlertSilenceResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateAlertSilenceResponse.read(r, r.len);
+  },
+};
+
+export interface RemoveAlertSilenceRequest {
+  readonly ref: string;
+}
+export const RemoveAlertSilenceRequest: MessageCodec<RemoveAlertSilenceRequest> = {
+  typeName: 'tessera.v1.RemoveAlertSilenceRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveAlertSilenceRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveAlertSilenceRequest.create() as Mutable<RemoveAlertSilenceRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveAlertSilenceRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveAlertSilenceRequest.read(r, r.len);
+  },
+};
+
+export interface ListAlertRulesRequest {
+}
+export const ListAlertRulesRequest: MessageCodec<ListAlertRulesRequest> = {
+  typeName: 'tessera.v1.ListAlertRulesRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAlertRulesRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListAlertRulesRequest.create() as Mutable<ListAlertRulesRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAlertRulesRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAlertRulesRequest.read(r, r.len);
+  },
+};
+
+export interface ListAlertRulesResponse {
+  readonly rules: readonly AlertRule[];
+}
+export const ListAlertRulesResponse: MessageCodec<ListAlertRulesResponse> = {
+  typeName: 'tessera.v1.ListAlertRulesResponse',
+  fields: [
+    { name: 'rules', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => AlertRule as MessageCodec<never> },
+  ],
+  create(init) {
+    return { rules: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.rules) AlertRule.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAlertRulesResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListAlertRulesResponse.create() as Mutable<ListAlertRulesResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.rules.push(AlertRule.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAlertRulesResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAlertRulesResponse.read(r, r.len);
+  },
+};
+
+export interface UpdateAlertRuleRequest {
+  readonly name: string;
+  readonly afterMs?: number | undefined;
+}
+export const UpdateAlertRuleRequest: MessageCodec<UpdateAlertRuleRequest> = {
+  typeName: 'tessera.v1.UpdateAlertRuleRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'afterMs', number: 2, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.afterMs !== undefined) w.uint32(16).uint64(safe(m.afterMs, 'afterMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UpdateAlertRuleRequest.write, m);
+  },
+  read(r, end) {
+    const m = UpdateAlertRuleRequest.create() as Mutable<UpdateAlertRuleRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.afterMs = toSafe(r.uint64(), 'afterMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UpdateAlertRuleRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UpdateAlertRuleRequest.read(r, r.len);
+  },
+};
+
+export interface CreateAlertChannelRequest {
+  readonly spec?: AlertChannelSpec | undefined;
+}
+export const CreateAlertChannelRequest: MessageCodec<CreateAlertChannelRequest> = {
+  typeName: 'tessera.v1.CreateAlertChannelRequest',
+  fields: [
+    { name: 'spec', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertChannelSpec as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.spec !== undefined) AlertChannelSpec.write(m.spec, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateAlertChannelRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateAlertChannelRequest.create() as Mutable<CreateAlertChannelRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.spec = AlertChannelSpec.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateAlertChannelRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateAlertChannelRequest.read(r, r.len);
+  },
+};
+
+export interface CreateAlertChannelResponse {
+  readonly channel?: AlertChannel | undefined;
+}
+export const CreateAlertChannelResponse: MessageCodec<CreateAlertChannelResponse> = {
+  typeName: 'tessera.v1.CreateAlertChannelResponse',
+  fields: [
+    { name: 'channel', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => AlertChannel as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.channel !== undefined) AlertChannel.write(m.channel, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateAlertChannelResponse.write, m);
+  },
+  read(r, end) {
+    const m = CreateAlertChannelResponse.create() as Mutable<CreateAlertChannelResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.channel = AlertChannel.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateAlertChannelResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateAlertChannelResponse.read(r, r.len);
+  },
+};
+
+export interface ListAlertChannelsRequest {
+}
+export const ListAlertChannelsRequest: MessageCodec<ListAlertChannelsRequest> = {
+  typeName: 'tessera.v1.ListAlertChannelsRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAlertChannelsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListAlertChannelsRequest.create() as Mutable<ListAlertChannelsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAlertChannelsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAlertChannelsRequest.read(r, r.len);
+  },
+};
+
+export interface ListAlertChannelsResponse {
+  readonly channels: readonly AlertChannel[];
+}
+export const ListAlertChannelsResponse: MessageCodec<ListAlertChannelsResponse> = {
+  typeName: 'tessera.v1.ListAlertChannelsResponse',
+  fields: [
+    { name: 'channels', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => AlertChannel as MessageCodec<never> },
+  ],
+  create(init) {
+    return { channels: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.channels) AlertChannel.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAlertChannelsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListAlertChannelsResponse.create() as Mutable<ListAlertChannelsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.channels.push(AlertChannel.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAlertChannelsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAlertChannelsResponse.read(r, r.len);
+  },
+};
+
+export interface AlertChannelRequest {
+  readonly name: string;
+}
+export const AlertChannelRequest: MessageCodec<AlertChannelRequest> = {
+  typeName: 'tessera.v1.AlertChannelRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertChannelRequest.write, m);
+  },
+  read(r, end) {
+    const m = AlertChannelRequest.create() as Mutable<AlertChannelRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertChannelRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertChannelRequest.read(r, r.len);
+  },
+};
+
+export interface AlertsChanged {
+}
+export const AlertsChanged: MessageCodec<AlertsChanged> = {
+  typeName: 'tessera.v1.AlertsChanged',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AlertsChanged.write, m);
+  },
+  read(r, end) {
+    const m = AlertsChanged.create() as Mutable<AlertsChanged>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AlertsChanged;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AlertsChanged.read(r, r.len);
   },
 };
 
