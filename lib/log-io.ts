@@ -10,7 +10,7 @@ export type LogLevel = (typeof logLevels)[number];
 const secretNames = [
   ...['token', 'secret', 'password', 'key', 'privateKey', 'auth', 'unlockKey'],
   ...['keyPem', 'joinTokens', 'registryAuth', 'authorization'],
-  ...['identityToken', 'registryLogins'],
+  ...['identityToken', 'registryLogins', 'logDrains', 'drains'],
 ];
 
 /** Shared by a logger and its children, whereas pino copies the level to a child. */

@@ -44,7 +44,7 @@ export function redactTask(task: Task): Task {
   return task.spec === undefined ? task : { ...task, spec: redactTaskSpec(task.spec) };
 }
 
-/** Keeps root certificates and digests; removes their keys, join tokens, the unlock key and registry credentials. */
+/** Keeps root certificates and digests; removes their keys, join tokens, the unlock key, registry credentials and log drains. */
 export function redactCluster(cluster: Cluster): Cluster {
   const keyPem = new Uint8Array(0);
   const { rootCa, rootRotation } = cluster;
@@ -55,6 +55,7 @@ export function redactCluster(cluster: Cluster): Cluster {
     formerRootsPem: [],
     lock: undefined,
     registryLogins: [],
+    logDrains: [],
   };
 }
 

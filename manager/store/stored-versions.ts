@@ -17,6 +17,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Cluster.rootRotation': 1,
   'Cluster.registryLogins': 1,
   'RegistryLogin.isShared': 4,
+  'Cluster.logDrains': 5,
+  'ClusterSpec.logs': 5,
   'ClusterSpec.images': 1,
   'ContainerSpec.hasInit': 1,
   'ContainerSpec.health': 1,

@@ -9885,6 +9885,8 @@ export interface LogOptions {
   readonly sinceMs: number;
   readonly isRaw: boolean;
   readonly positions: readonly LogPosition[];
+  readonly untilMs: number;
+  readonly grep: string;
 }
 export const LogOptions: MessageCodec<LogOptions> = {
   typeName: 'tessera.v1.LogOptions',
@@ -9894,9 +9896,11 @@ export const LogOptions: MessageCodec<LogOptions> = {
     { name: 'sinceMs', number: 3, type: 'uint64', shape: 'one' },
     { name: 'isRaw', number: 4, type: 'bool', shape: 'one' },
     { name: 'positions', number: 5, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogPosition as MessageCodec<never> },
+    { name: 'untilMs', number: 200, type: 'uint64', shape: 'one' },
+    { name: 'grep', number: 201, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { follow: false, sinceMs: 0, isRaw: false, positions: [], ...init };
+    return { follow: false, sinceMs: 0, isRaw: false, positions: [], untilMs: 0, grep: '', ...init };
   },
   write(m, w) {
     if (m.follow !== false) w.uint32(8).bool(m.follow);
@@ -9904,6 +9908,8 @@ export const LogOptions: MessageCodec<LogOptions> = {
     if (m.sinceMs !== 0) w.uint32(24).uint64(safe(m.sinceMs, 'sinceMs'));
     if (m.isRaw !== false) w.uint32(32).bool(m.isRaw);
     for (const v of m.positions) LogPosition.write(v, w.uint32(42).fork()).ldelim();
+    if (m.untilMs !== 0) w.uint32(1600).uint64(safe(m.untilMs, 'untilMs'));
+    if (m.grep !== '') w.uint32(1610).string(m.grep);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -9930,6 +9936,12 @@ export const LogOptions: MessageCodec<LogOptions> = {
           break;
         case 5:
           m.positions.push(LogPosition.read(r, r.uint32() + r.pos));
+          break;
+        case 200:
+          m.untilMs = toSafe(r.uint64(), 'untilMs');
+          break;
+        case 201:
+          m.grep = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -10063,6 +10075,7 @@ export interface LogChunk {
   readonly error: string;
   readonly isContinued: boolean;
   readonly hasNoNewline: boolean;
+  readonly origin?: LogOrigin | undefined;
 }
 export const LogChunk: MessageCodec<LogChunk> = {
   typeName: 'tessera.v1.LogChunk',
@@ -10076,6 +10089,7 @@ export const LogChunk: MessageCodec<LogChunk> = {
     { name: 'error', number: 7, type: 'string', shape: 'one' },
     { name: 'isContinued', number: 8, type: 'bool', shape: 'one' },
     { name: 'hasNoNewline', number: 9, type: 'bool', shape: 'one' },
+    { name: 'origin', number: 200, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogOrigin as MessageCodec<never> },
   ],
   create(init) {
     return { taskId: '', nodeId: '', containerName: '', stream: 0, atMs: 0, line: empty, error: '', isContinued: false, hasNoNewline: false, ...init };
@@ -10090,6 +10104,7 @@ export const LogChunk: MessageCodec<LogChunk> = {
     if (m.error !== '') w.uint32(58).string(m.error);
     if (m.isContinued !== false) w.uint32(64).bool(m.isContinued);
     if (m.hasNoNewline !== false) w.uint32(72).bool(m.hasNoNewline);
+    if (m.origin !== undefined) LogOrigin.write(m.origin, w.uint32(1602).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -10128,6 +10143,9 @@ export const LogChunk: MessageCodec<LogChunk> = {
           break;
         case 9:
           m.hasNoNewline = r.bool();
+          break;
+        case 200:
+          m.origin = LogOrigin.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -12921,6 +12939,7 @@ export interface AgentMessage {
     | { readonly kind: 'images'; readonly images: HeldImages }
     | { readonly kind: 'restarting'; readonly restarting: Restarting }
     | { readonly kind: 'tasksDrained'; readonly tasksDrained: TasksDrained }
+    | { readonly kind: 'logReport'; readonly logReport: LogReport }
     | undefined;
 }
 export const AgentMessage: MessageCodec<AgentMessage> = {
@@ -12935,6 +12954,7 @@ export const AgentMessage: MessageCodec<AgentMessage> = {
     { name: 'images', number: 7, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => HeldImages as MessageCodec<never> },
     { name: 'restarting', number: 10, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => Restarting as MessageCodec<never> },
     { name: 'tasksDrained', number: 20, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => TasksDrained as MessageCodec<never> },
+    { name: 'logReport', number: 200, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => LogReport as MessageCodec<never> },
   ],
   create(init) {
     return { ...init };
@@ -12967,6 +12987,9 @@ export const AgentMessage: MessageCodec<AgentMessage> = {
         break;
       case 'tasksDrained':
         TasksDrained.write(m.body.tasksDrained, w.uint32(162).fork()).ldelim();
+        break;
+      case 'logReport':
+        LogReport.write(m.body.logReport, w.uint32(1602).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -13008,6 +13031,9 @@ export const AgentMessage: MessageCodec<AgentMessage> = {
         case 20:
           m.body = { kind: 'tasksDrained', tasksDrained: TasksDrained.read(r, r.uint32() + r.pos) };
           break;
+        case 200:
+          m.body = { kind: 'logReport', logReport: LogReport.read(r, r.uint32() + r.pos) };
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -13024,6 +13050,7 @@ export interface AgentHello {
   readonly description?: NodeDescription | undefined;
   readonly address: string;
   readonly streamKinds: readonly string[];
+  readonly logReport?: LogReport | undefined;
 }
 export const AgentHello: MessageCodec<AgentHello> = {
   typeName: 'tessera.v1.AgentHello',
@@ -13031,6 +13058,7 @@ export const AgentHello: MessageCodec<AgentHello> = {
     { name: 'description', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => NodeDescription as MessageCodec<never> },
     { name: 'address', number: 2, type: 'string', shape: 'one' },
     { name: 'streamKinds', number: 10, type: 'string', shape: 'list' },
+    { name: 'logReport', number: 200, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogReport as MessageCodec<never> },
   ],
   create(init) {
     return { address: '', streamKinds: [], ...init };
@@ -13039,6 +13067,7 @@ export const AgentHello: MessageCodec<AgentHello> = {
     if (m.description !== undefined) NodeDescription.write(m.description, w.uint32(10).fork()).ldelim();
     if (m.address !== '') w.uint32(18).string(m.address);
     for (const v of m.streamKinds) w.uint32(82).string(v);
+    if (m.logReport !== undefined) LogReport.write(m.logReport, w.uint32(1602).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -13059,6 +13088,9 @@ export const AgentHello: MessageCodec<AgentHello> = {
           break;
         case 10:
           m.streamKinds.push(r.string());
+          break;
+        case 200:
+          m.logReport = LogReport.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -13555,6 +13587,7 @@ export interface SessionInfo {
   readonly rootCertificatePem: Uint8Array;
   readonly renewalSpreadMs: number;
   readonly registryLogins: readonly RegistryLogin[];
+  readonly logs?: LogSettings | undefined;
 }
 export const SessionInfo: MessageCodec<SessionInfo> = {
   typeName: 'tessera.v1.SessionInfo',
@@ -13566,6 +13599,7 @@ export const SessionInfo: MessageCodec<SessionInfo> = {
     { name: 'rootCertificatePem', number: 5, type: 'bytes', shape: 'one' },
     { name: 'renewalSpreadMs', number: 30, type: 'uint32', shape: 'one' },
     { name: 'registryLogins', number: 10, type: 'object', shape: 'list', message: (): MessageCodec<never> => RegistryLogin as MessageCodec<never> },
+    { name: 'logs', number: 200, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogSettings as MessageCodec<never> },
   ],
   create(init) {
     return { sessionId: '', heartbeatPeriodMs: 0, managerAddresses: [], rootCertificatePem: empty, renewalSpreadMs: 0, registryLogins: [], ...init };
@@ -13578,6 +13612,7 @@ export const SessionInfo: MessageCodec<SessionInfo> = {
     if (m.rootCertificatePem.length > 0) w.uint32(42).bytes(m.rootCertificatePem);
     if (m.renewalSpreadMs !== 0) w.uint32(240).uint32(m.renewalSpreadMs);
     for (const v of m.registryLogins) RegistryLogin.write(v, w.uint32(82).fork()).ldelim();
+    if (m.logs !== undefined) LogSettings.write(m.logs, w.uint32(1602).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -13610,6 +13645,9 @@ export const SessionInfo: MessageCodec<SessionInfo> = {
           break;
         case 10:
           m.registryLogins.push(RegistryLogin.read(r, r.uint32() + r.pos));
+          break;
+        case 200:
+          m.logs = LogSettings.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -15095,19 +15133,22 @@ export const StreamHello: MessageCodec<StreamHello> = {
 export interface WorkLogs {
   readonly taskIds: readonly string[];
   readonly options?: LogOptions | undefined;
+  readonly serviceId: string;
 }
 export const WorkLogs: MessageCodec<WorkLogs> = {
   typeName: 'tessera.v1.WorkLogs',
   fields: [
     { name: 'taskIds', number: 1, type: 'string', shape: 'list' },
     { name: 'options', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogOptions as MessageCodec<never> },
+    { name: 'serviceId', number: 200, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { taskIds: [], ...init };
+    return { taskIds: [], serviceId: '', ...init };
   },
   write(m, w) {
     for (const v of m.taskIds) w.uint32(10).string(v);
     if (m.options !== undefined) LogOptions.write(m.options, w.uint32(18).fork()).ldelim();
+    if (m.serviceId !== '') w.uint32(1602).string(m.serviceId);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15125,6 +15166,9 @@ export const WorkLogs: MessageCodec<WorkLogs> = {
           break;
         case 2:
           m.options = LogOptions.read(r, r.uint32() + r.pos);
+          break;
+        case 200:
+          m.serviceId = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -17573,6 +17617,909 @@ export const HostCheck: MessageCodec<HostCheck> = {
   },
 };
 
+export interface LogRetention {
+  readonly ageMaxMs?: number | undefined;
+  readonly bytesMax: number;
+}
+export const LogRetention: MessageCodec<LogRetention> = {
+  typeName: 'tessera.v1.LogRetention',
+  fields: [
+    { name: 'ageMaxMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'bytesMax', number: 2, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { bytesMax: 0, ...init };
+  },
+  write(m, w) {
+    if (m.ageMaxMs !== undefined) w.uint32(8).uint64(safe(m.ageMaxMs, 'ageMaxMs'));
+    if (m.bytesMax !== 0) w.uint32(16).uint64(safe(m.bytesMax, 'bytesMax'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogRetention.write, m);
+  },
+  read(r, end) {
+    const m = LogRetention.create() as Mutable<LogRetention>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ageMaxMs = toSafe(r.uint64(), 'ageMaxMs');
+          break;
+        case 2:
+          m.bytesMax = toSafe(r.uint64(), 'bytesMax');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogRetention;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogRetention.read(r, r.len);
+  },
+};
+
+export interface LogOrigin {
+  readonly serviceId: string;
+  readonly serviceName: string;
+  readonly stack: string;
+  readonly slot: number;
+  readonly hasSeveralContainers: boolean;
+}
+export const LogOrigin: MessageCodec<LogOrigin> = {
+  typeName: 'tessera.v1.LogOrigin',
+  fields: [
+    { name: 'serviceId', number: 1, type: 'string', shape: 'one' },
+    { name: 'serviceName', number: 2, type: 'string', shape: 'one' },
+    { name: 'stack', number: 3, type: 'string', shape: 'one' },
+    { name: 'slot', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'hasSeveralContainers', number: 5, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { serviceId: '', serviceName: '', stack: '', slot: 0, hasSeveralContainers: false, ...init };
+  },
+  write(m, w) {
+    if (m.serviceId !== '') w.uint32(10).string(m.serviceId);
+    if (m.serviceName !== '') w.uint32(18).string(m.serviceName);
+    if (m.stack !== '') w.uint32(26).string(m.stack);
+    if (m.slot !== 0) w.uint32(32).uint32(m.slot);
+    if (m.hasSeveralContainers !== false) w.uint32(40).bool(m.hasSeveralContainers);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogOrigin.write, m);
+  },
+  read(r, end) {
+    const m = LogOrigin.create() as Mutable<LogOrigin>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.serviceId = r.string();
+          break;
+        case 2:
+          m.serviceName = r.string();
+          break;
+        case 3:
+          m.stack = r.string();
+          break;
+        case 4:
+          m.slot = r.uint32();
+          break;
+        case 5:
+          m.hasSeveralContainers = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogOrigin;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogOrigin.read(r, r.len);
+  },
+};
+
+export interface LogDrain {
+  readonly name: string;
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly caPem: string;
+  readonly createdAtMs: number;
+}
+export const LogDrain: MessageCodec<LogDrain> = {
+  typeName: 'tessera.v1.LogDrain',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'url', number: 2, type: 'string', shape: 'one' },
+    { name: 'headers', number: 3, type: 'string', shape: 'map' },
+    { name: 'caPem', number: 4, type: 'string', shape: 'one' },
+    { name: 'createdAtMs', number: 5, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', url: '', headers: {}, caPem: '', createdAtMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.url !== '') w.uint32(18).string(m.url);
+    for (const [k, v] of Object.entries(m.headers)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.caPem !== '') w.uint32(34).string(m.caPem);
+    if (m.createdAtMs !== 0) w.uint32(40).uint64(safe(m.createdAtMs, 'createdAtMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogDrain.write, m);
+  },
+  read(r, end) {
+    const m = LogDrain.create() as Mutable<LogDrain>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.url = r.string();
+          break;
+        case 3:
+          readMapEntry(r, m.headers, '', () => r.string());
+          break;
+        case 4:
+          m.caPem = r.string();
+          break;
+        case 5:
+          m.createdAtMs = toSafe(r.uint64(), 'createdAtMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogDrain;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogDrain.read(r, r.len);
+  },
+};
+
+export interface CreateLogDrainRequest {
+  readonly name: string;
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly caPem: string;
+  readonly replace: boolean;
+}
+export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
+  typeName: 'tessera.v1.CreateLogDrainRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'url', number: 2, type: 'string', shape: 'one' },
+    { name: 'headers', number: 3, type: 'string', shape: 'map' },
+    { name: 'caPem', number: 4, type: 'string', shape: 'one' },
+    { name: 'replace', number: 5, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', url: '', headers: {}, caPem: '', replace: false, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.url !== '') w.uint32(18).string(m.url);
+    for (const [k, v] of Object.entries(m.headers)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.caPem !== '') w.uint32(34).string(m.caPem);
+    if (m.replace !== false) w.uint32(40).bool(m.replace);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateLogDrainRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateLogDrainRequest.create() as Mutable<CreateLogDrainRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.url = r.string();
+          break;
+        case 3:
+          readMapEntry(r, m.headers, '', () => r.string());
+          break;
+        case 4:
+          m.caPem = r.string();
+          break;
+        case 5:
+          m.replace = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateLogDrainRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateLogDrainRequest.read(r, r.len);
+  },
+};
+
+export interface CreateLogDrainResponse {
+  readonly drain?: LogDrainInfo | undefined;
+}
+export const CreateLogDrainResponse: MessageCodec<CreateLogDrainResponse> = {
+  typeName: 'tessera.v1.CreateLogDrainResponse',
+  fields: [
+    { name: 'drain', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogDrainInfo as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.drain !== undefined) LogDrainInfo.write(m.drain, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateLogDrainResponse.write, m);
+  },
+  read(r, end) {
+    const m = CreateLogDrainResponse.create() as Mutable<CreateLogDrainResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.drain = LogDrainInfo.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateLogDrainResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateLogDrainResponse.read(r, r.len);
+  },
+};
+
+export interface RemoveLogDrainRequest {
+  readonly name: string;
+}
+export const RemoveLogDrainRequest: MessageCodec<RemoveLogDrainRequest> = {
+  typeName: 'tessera.v1.RemoveLogDrainRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveLogDrainRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveLogDrainRequest.create() as Mutable<RemoveLogDrainRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveLogDrainRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveLogDrainRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveLogDrainResponse {
+}
+export const RemoveLogDrainResponse: MessageCodec<RemoveLogDrainResponse> = {
+  typeName: 'tessera.v1.RemoveLogDrainResponse',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveLogDrainResponse.write, m);
+  },
+  read(r, end) {
+    const m = RemoveLogDrainResponse.create() as Mutable<RemoveLogDrainResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveLogDrainResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveLogDrainResponse.read(r, r.len);
+  },
+};
+
+export interface ListLogDrainsRequest {
+}
+export const ListLogDrainsRequest: MessageCodec<ListLogDrainsRequest> = {
+  typeName: 'tessera.v1.ListLogDrainsRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListLogDrainsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListLogDrainsRequest.create() as Mutable<ListLogDrainsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListLogDrainsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListLogDrainsRequest.read(r, r.len);
+  },
+};
+
+export interface ListLogDrainsResponse {
+  readonly drains: readonly LogDrainInfo[];
+}
+export const ListLogDrainsResponse: MessageCodec<ListLogDrainsResponse> = {
+  typeName: 'tessera.v1.ListLogDrainsResponse',
+  fields: [
+    { name: 'drains', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrainInfo as MessageCodec<never> },
+  ],
+  create(init) {
+    return { drains: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.drains) LogDrainInfo.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListLogDrainsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListLogDrainsResponse.create() as Mutable<ListLogDrainsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.drains.push(LogDrainInfo.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListLogDrainsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListLogDrainsResponse.read(r, r.len);
+  },
+};
+
+export interface LogDrainInfo {
+  readonly name: string;
+  readonly type: string;
+  readonly createdAtMs: number;
+  readonly droppedBytes: number;
+  readonly failingNodes: number;
+  readonly failures: readonly LogDrainFailure[];
+}
+export const LogDrainInfo: MessageCodec<LogDrainInfo> = {
+  typeName: 'tessera.v1.LogDrainInfo',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'type', number: 2, type: 'string', shape: 'one' },
+    { name: 'createdAtMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'droppedBytes', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'failingNodes', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'failures', number: 6, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrainFailure as MessageCodec<never> },
+  ],
+  create(init) {
+    return { name: '', type: '', createdAtMs: 0, droppedBytes: 0, failingNodes: 0, failures: [], ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.type !== '') w.uint32(18).string(m.type);
+    if (m.createdAtMs !== 0) w.uint32(24).uint64(safe(m.createdAtMs, 'createdAtMs'));
+    if (m.droppedBytes !== 0) w.uint32(32).uint64(safe(m.droppedBytes, 'droppedBytes'));
+    if (m.failingNodes !== 0) w.uint32(40).uint32(m.failingNodes);
+    for (const v of m.failures) LogDrainFailure.write(v, w.uint32(50).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogDrainInfo.write, m);
+  },
+  read(r, end) {
+    const m = LogDrainInfo.create() as Mutable<LogDrainInfo>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.type = r.string();
+          break;
+        case 3:
+          m.createdAtMs = toSafe(r.uint64(), 'createdAtMs');
+          break;
+        case 4:
+          m.droppedBytes = toSafe(r.uint64(), 'droppedBytes');
+          break;
+        case 5:
+          m.failingNodes = r.uint32();
+          break;
+        case 6:
+          m.failures.push(LogDrainFailure.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogDrainInfo;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogDrainInfo.read(r, r.len);
+  },
+};
+
+export interface LogDrainFailure {
+  readonly nodeHostname: string;
+  readonly error: string;
+}
+export const LogDrainFailure: MessageCodec<LogDrainFailure> = {
+  typeName: 'tessera.v1.LogDrainFailure',
+  fields: [
+    { name: 'nodeHostname', number: 1, type: 'string', shape: 'one' },
+    { name: 'error', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeHostname: '', error: '', ...init };
+  },
+  write(m, w) {
+    if (m.nodeHostname !== '') w.uint32(10).string(m.nodeHostname);
+    if (m.error !== '') w.uint32(18).string(m.error);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogDrainFailure.write, m);
+  },
+  read(r, end) {
+    const m = LogDrainFailure.create() as Mutable<LogDrainFailure>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeHostname = r.string();
+          break;
+        case 2:
+          m.error = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogDrainFailure;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogDrainFailure.read(r, r.len);
+  },
+};
+
+export interface LogSettings {
+  readonly retention?: LogRetention | undefined;
+  readonly drains: readonly LogDrain[];
+}
+export const LogSettings: MessageCodec<LogSettings> = {
+  typeName: 'tessera.v1.LogSettings',
+  fields: [
+    { name: 'retention', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogRetention as MessageCodec<never> },
+    { name: 'drains', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrain as MessageCodec<never> },
+  ],
+  create(init) {
+    return { drains: [], ...init };
+  },
+  write(m, w) {
+    if (m.retention !== undefined) LogRetention.write(m.retention, w.uint32(10).fork()).ldelim();
+    for (const v of m.drains) LogDrain.write(v, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogSettings.write, m);
+  },
+  read(r, end) {
+    const m = LogSettings.create() as Mutable<LogSettings>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.retention = LogRetention.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.drains.push(LogDrain.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogSettings;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogSettings.read(r, r.len);
+  },
+};
+
+export interface LogReport {
+  readonly services: readonly LoggedService[];
+  readonly drains: readonly LogDrainStatus[];
+}
+export const LogReport: MessageCodec<LogReport> = {
+  typeName: 'tessera.v1.LogReport',
+  fields: [
+    { name: 'services', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => LoggedService as MessageCodec<never> },
+    { name: 'drains', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrainStatus as MessageCodec<never> },
+  ],
+  create(init) {
+    return { services: [], drains: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.services) LoggedService.write(v, w.uint32(10).fork()).ldelim();
+    for (const v of m.drains) LogDrainStatus.write(v, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogReport.write, m);
+  },
+  read(r, end) {
+    const m = LogReport.create() as Mutable<LogReport>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.services.push(LoggedService.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.drains.push(LogDrainStatus.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogReport;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogReport.read(r, r.len);
+  },
+};
+
+export interface LoggedService {
+  readonly id: string;
+  readonly name: string;
+}
+export const LoggedService: MessageCodec<LoggedService> = {
+  typeName: 'tessera.v1.LoggedService',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'name', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', name: '', ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.name !== '') w.uint32(18).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LoggedService.write, m);
+  },
+  read(r, end) {
+    const m = LoggedService.create() as Mutable<LoggedService>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LoggedService;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LoggedService.read(r, r.len);
+  },
+};
+
+export interface LogDrainStatus {
+  readonly name: string;
+  readonly error: string;
+  readonly droppedBytes: number;
+}
+export const LogDrainStatus: MessageCodec<LogDrainStatus> = {
+  typeName: 'tessera.v1.LogDrainStatus',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'error', number: 2, type: 'string', shape: 'one' },
+    { name: 'droppedBytes', number: 3, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', error: '', droppedBytes: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.error !== '') w.uint32(18).string(m.error);
+    if (m.droppedBytes !== 0) w.uint32(24).uint64(safe(m.droppedBytes, 'droppedBytes'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogDrainStatus.write, m);
+  },
+  read(r, end) {
+    const m = LogDrainStatus.create() as Mutable<LogDrainStatus>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.error = r.string();
+          break;
+        case 3:
+          m.droppedBytes = toSafe(r.uint64(), 'droppedBytes');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogDrainStatus;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogDrainStatus.read(r, r.len);
+  },
+};
+
+export interface KeptLog {
+  readonly origin?: LogOrigin | undefined;
+  readonly endedAtMs: number;
+}
+export const KeptLog: MessageCodec<KeptLog> = {
+  typeName: 'tessera.v1.KeptLog',
+  fields: [
+    { name: 'origin', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogOrigin as MessageCodec<never> },
+    { name: 'endedAtMs', number: 2, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { endedAtMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.origin !== undefined) LogOrigin.write(m.origin, w.uint32(10).fork()).ldelim();
+    if (m.endedAtMs !== 0) w.uint32(16).uint64(safe(m.endedAtMs, 'endedAtMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(KeptLog.write, m);
+  },
+  read(r, end) {
+    const m = KeptLog.create() as Mutable<KeptLog>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.origin = LogOrigin.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.endedAtMs = toSafe(r.uint64(), 'endedAtMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as KeptLog;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return KeptLog.read(r, r.len);
+  },
+};
+
+export interface LogState {
+  readonly retention?: LogRetention | undefined;
+  readonly drains: readonly LogDrainProgress[];
+}
+export const LogState: MessageCodec<LogState> = {
+  typeName: 'tessera.v1.LogState',
+  fields: [
+    { name: 'retention', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogRetention as MessageCodec<never> },
+    { name: 'drains', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrainProgress as MessageCodec<never> },
+  ],
+  create(init) {
+    return { drains: [], ...init };
+  },
+  write(m, w) {
+    if (m.retention !== undefined) LogRetention.write(m.retention, w.uint32(10).fork()).ldelim();
+    for (const v of m.drains) LogDrainProgress.write(v, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogState.write, m);
+  },
+  read(r, end) {
+    const m = LogState.create() as Mutable<LogState>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.retention = LogRetention.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.drains.push(LogDrainProgress.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogState;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogState.read(r, r.len);
+  },
+};
+
+export interface LogDrainProgress {
+  readonly name: string;
+  readonly createdAtMs: number;
+  readonly offsets: Readonly<Record<string, number>>;
+  readonly sinceMs: number;
+  readonly droppedBytes: number;
+}
+export const LogDrainProgress: MessageCodec<LogDrainProgress> = {
+  typeName: 'tessera.v1.LogDrainProgress',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'createdAtMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'offsets', number: 3, type: 'uint64', shape: 'map' },
+    { name: 'sinceMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'droppedBytes', number: 5, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', createdAtMs: 0, offsets: {}, sinceMs: 0, droppedBytes: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.createdAtMs !== 0) w.uint32(16).uint64(safe(m.createdAtMs, 'createdAtMs'));
+    for (const [k, v] of Object.entries(m.offsets)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(16).uint64(safe(v, 'offsets'));
+      e.ldelim();
+    }
+    if (m.sinceMs !== 0) w.uint32(32).uint64(safe(m.sinceMs, 'sinceMs'));
+    if (m.droppedBytes !== 0) w.uint32(40).uint64(safe(m.droppedBytes, 'droppedBytes'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(LogDrainProgress.write, m);
+  },
+  read(r, end) {
+    const m = LogDrainProgress.create() as Mutable<LogDrainProgress>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.createdAtMs = toSafe(r.uint64(), 'createdAtMs');
+          break;
+        case 3:
+          readMapEntry(r, m.offsets, 0, () => toSafe(r.uint64(), 'offsets'));
+          break;
+        case 4:
+          m.sinceMs = toSafe(r.uint64(), 'sinceMs');
+          break;
+        case 5:
+          m.droppedBytes = toSafe(r.uint64(), 'droppedBytes');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as LogDrainProgress;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return LogDrainProgress.read(r, r.len);
+  },
+};
+
 export interface Meta {
   readonly version: number;
   readonly createdAtMs: number;
@@ -17638,6 +18585,7 @@ export interface Cluster {
   readonly rootRotation?: RootRotation | undefined;
   readonly formerRootsPem: readonly Uint8Array[];
   readonly registryLogins: readonly RegistryLogin[];
+  readonly logDrains: readonly LogDrain[];
   readonly storeVersion: number;
 }
 export const Cluster: MessageCodec<Cluster> = {
@@ -17655,10 +18603,11 @@ export const Cluster: MessageCodec<Cluster> = {
     { name: 'rootRotation', number: 40, type: 'object', shape: 'one', message: (): MessageCodec<never> => RootRotation as MessageCodec<never> },
     { name: 'formerRootsPem', number: 41, type: 'bytes', shape: 'list' },
     { name: 'registryLogins', number: 50, type: 'object', shape: 'list', message: (): MessageCodec<never> => RegistryLogin as MessageCodec<never> },
+    { name: 'logDrains', number: 200, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrain as MessageCodec<never> },
     { name: 'storeVersion', number: 60, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { id: '', removedNodes: [], certificateLifeMaxMs: 0, restoredAtMs: 0, formerRootsPem: [], registryLogins: [], storeVersion: 0, ...init };
+    return { id: '', removedNodes: [], certificateLifeMaxMs: 0, restoredAtMs: 0, formerRootsPem: [], registryLogins: [], logDrains: [], storeVersion: 0, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -17673,6 +18622,7 @@ export const Cluster: MessageCodec<Cluster> = {
     if (m.rootRotation !== undefined) RootRotation.write(m.rootRotation, w.uint32(322).fork()).ldelim();
     for (const v of m.formerRootsPem) w.uint32(330).bytes(v);
     for (const v of m.registryLogins) RegistryLogin.write(v, w.uint32(402).fork()).ldelim();
+    for (const v of m.logDrains) LogDrain.write(v, w.uint32(1602).fork()).ldelim();
     if (m.storeVersion !== 0) w.uint32(480).uint32(m.storeVersion);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -17721,6 +18671,9 @@ export const Cluster: MessageCodec<Cluster> = {
           break;
         case 50:
           m.registryLogins.push(RegistryLogin.read(r, r.uint32() + r.pos));
+          break;
+        case 200:
+          m.logDrains.push(LogDrain.read(r, r.uint32() + r.pos));
           break;
         case 60:
           m.storeVersion = r.uint32();
@@ -17956,6 +18909,7 @@ export interface ClusterSpec {
   readonly networks?: NetworkDefaults | undefined;
   readonly scheduling?: SchedulingSpec | undefined;
   readonly images?: ImageRetention | undefined;
+  readonly logs?: LogRetention | undefined;
   readonly gatewayPort?: number | undefined;
   readonly ingress?: IngressSpec | undefined;
 }
@@ -17972,6 +18926,7 @@ export const ClusterSpec: MessageCodec<ClusterSpec> = {
     { name: 'networks', number: 10, type: 'object', shape: 'one', message: (): MessageCodec<never> => NetworkDefaults as MessageCodec<never> },
     { name: 'scheduling', number: 20, type: 'object', shape: 'one', message: (): MessageCodec<never> => SchedulingSpec as MessageCodec<never> },
     { name: 'images', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => ImageRetention as MessageCodec<never> },
+    { name: 'logs', number: 200, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogRetention as MessageCodec<never> },
     { name: 'gatewayPort', number: 35, type: 'uint32', shape: 'one' },
     { name: 'ingress', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => IngressSpec as MessageCodec<never> },
   ],
@@ -17994,6 +18949,7 @@ export const ClusterSpec: MessageCodec<ClusterSpec> = {
     if (m.networks !== undefined) NetworkDefaults.write(m.networks, w.uint32(82).fork()).ldelim();
     if (m.scheduling !== undefined) SchedulingSpec.write(m.scheduling, w.uint32(162).fork()).ldelim();
     if (m.images !== undefined) ImageRetention.write(m.images, w.uint32(242).fork()).ldelim();
+    if (m.logs !== undefined) LogRetention.write(m.logs, w.uint32(1602).fork()).ldelim();
     if (m.gatewayPort !== undefined) w.uint32(280).uint32(m.gatewayPort);
     if (m.ingress !== undefined) IngressSpec.write(m.ingress, w.uint32(402).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
@@ -18037,6 +18993,9 @@ export const ClusterSpec: MessageCodec<ClusterSpec> = {
           break;
         case 30:
           m.images = ImageRetention.read(r, r.uint32() + r.pos);
+          break;
+        case 200:
+          m.logs = LogRetention.read(r, r.uint32() + r.pos);
           break;
         case 35:
           m.gatewayPort = r.uint32();
