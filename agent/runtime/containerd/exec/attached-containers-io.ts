@@ -62,7 +62,7 @@ export class AttachedContainers {
     if (entry === undefined || entry.process !== undefined) return;
     const { containerd, clock } = this.#options;
     const { pipes } = entry;
-    pipes.connectInput();
+    pipes.connectInput(clock);
     const target = { containerId: id, execId: '' };
     entry.process = new AttachedProcess({ containerd, clock, target, pid, pipes });
     entry.timer = clock.after(claimDeadlineMs, () => {

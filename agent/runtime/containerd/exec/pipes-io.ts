@@ -2,10 +2,12 @@
 import { closeSync, constants, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
-import { ClusterError } from '#lib';
+import { ClusterError, sleep } from '#lib';
+import type { Clock, Ms } from '#lib';
 import type { Shell } from '../../../host/shell-io.ts';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
+const readerPollMs: Ms = 5;
 
 export interface PipeOptions {
   readonly hasInput: boolean;
@@ -19,9 +21,10 @@ export class Pipes {
   readonly output: Socket;
   readonly errors: Socket | undefined;
   readonly paths: { readonly stdin: string; readonly stdout: string; readonly stderr: string };
-  /** Holds both ends of the input pipe open until the shim has opened it. */
+  /** Holds both ends of the input pipe open until the process has started. */
   #held: number | undefined;
   #input: Socket | undefined;
+  #hasReader: Promise<void> | undefined;
 
   private constructor(paths: Pipes['paths'], { hasInput, isTerminal }: PipeOptions) {
     this.paths = paths;
@@ -47,10 +50,9 @@ export class Pipes {
     return new Pipes(paths, options);
   }
 
-  connectInput(): void {
+  connectInput(clock: Clock): void {
     if (this.#held === undefined) return;
     try {
-      // Fails if the process has already exited.
       const fd = openSync(this.paths.stdin, O_WRONLY | O_NONBLOCK);
       this.#input = new Socket({ fd, readable: false, writable: true });
       this.#input.on('error', () => this.#input?.destroy());
@@ -58,20 +60,29 @@ export class Pipes {
       closeSync(this.#held);
       this.#held = undefined;
     }
+    this.#hasReader = this.#waitForReader(clock);
   }
 
-  write(bytes: Uint8Array): Promise<void> {
+  /** The shim opens its end in the background, possibly after it has confirmed the start. Earlier input would be lost. */
+  async #waitForReader(clock: Clock): Promise<void> {
+    while (this.#input?.destroyed === false && !hasReader(this.paths.stdin))
+      await sleep(clock, readerPollMs);
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    await this.#hasReader;
     const input = this.#input;
-    if (input === undefined || input.destroyed) return Promise.resolve();
-    return new Promise((resolve) => {
+    if (input === undefined || input.destroyed) return;
+    await new Promise<void>((resolve) => {
       input.write(bytes, () => resolve());
     });
   }
 
-  endInput(): Promise<void> {
+  async endInput(): Promise<void> {
+    await this.#hasReader;
     const input = this.#input;
-    if (input === undefined || input.destroyed) return Promise.resolve();
-    return new Promise((resolve) => {
+    if (input === undefined || input.destroyed) return;
+    await new Promise<void>((resolve) => {
       input.once('close', () => resolve());
       input.end(() => input.destroy());
     });
@@ -86,6 +97,15 @@ export class Pipes {
     this.#held = undefined;
     for (const one of [this.#input, this.output, this.errors]) one?.destroy();
     for (const path of Object.values(this.paths)) if (path !== '') await rm(path, { force: true });
+  }
+}
+
+function hasReader(path: string): boolean {
+  try {
+    closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
+    return true;
+  } catch {
+    return false;
   }
 }
 

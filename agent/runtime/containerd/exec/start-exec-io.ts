@@ -45,7 +45,7 @@ export async function startExec(
     await containerd.call(exec, created, { signal });
     try {
       const { pid } = await containerd.call(start, target, { signal });
-      pipes.connectInput();
+      pipes.connectInput(clock);
       const size = { width: terminal?.columns ?? 0, height: terminal?.rows ?? 0 };
       // Not every OCI runtime honours the size in the spec. The process may have already exited.
       if (isTerminal)
