@@ -81,9 +81,12 @@ test.serial('a plan is applied only while it is still accurate', async (t) => {
   const plan = (): Promise<CommandResult> => stack({ LEVEL: 'trace' }, '--plan-out', path);
   t.is((await plan()).code, 2);
   await lab.tsctl(['node', 'drain', 'host2'], { deadlineMs });
-  await poll('no task is left on host2', async () =>
-    Object.values(await places()).includes('host2') ? undefined : true,
-  );
+  await poll('all tasks run on other nodes', async () => {
+    const format = '{{.Node}} {{.DesiredState}} {{.CurrentState}}';
+    const lines = (await lab.tsctl(['stack', 'ps', 'shop', '--format', format])).split('\n');
+    const moved = lines.filter((line) => /^host[13] Running Running/.test(line));
+    return moved.length === 5 && !lines.some((line) => /^host2 \S+ Running/.test(line));
+  });
   const refused = await lab.tryTsctl(['apply', path], { deadlineMs });
   t.is(refused.code, 1);
   t.regex(refused.stderr, /nothing was changed, .* would run on host\d now, not run on host2/);
