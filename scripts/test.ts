@@ -21,10 +21,14 @@ const failures: string[] = [];
 const longMark = 'long: ';
 const withoutLong = ['--match', `!${longMark}*`];
 
-/** Files outside test/e2e that are not part of the gate: chaos, the slowest tests with etcd servers, and builds of packages. */
+/** Files outside test/e2e that are not part of the gate: chaos, the slowest tests with daemons or etcd servers, and builds of packages. */
 const longFiles = [
   'test/agent/ingress/haproxy-traffic.ts',
+  'test/agent/network/overlay/two-hosts.ts',
   'test/daemon/etcd-failover.ts',
+  'test/daemon/force-new-cluster.ts',
+  'test/daemon/host-events.ts',
+  'test/daemon/volumes.ts',
   'test/manager/orchestrator/job-chaos.ts',
   'test/manager/replication/etcd/access.ts',
   'test/manager/replication/etcd/failover.ts',

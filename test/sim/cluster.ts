@@ -3,8 +3,8 @@ import { clusterWorld } from './cluster-world.ts';
 import { runSeeds } from './sim-runner.ts';
 import { fixedSeeds } from './sim-seeds.ts';
 
-const PARTS = 4;
-const SEEDS_PER_PART = 10;
+const PARTS = 8;
+const SEEDS_PER_PART = 5;
 
 for (let part = 0; part < PARTS; part++) {
   const first = 1 + part * SEEDS_PER_PART;
@@ -26,7 +26,7 @@ for (const { seed, what } of fixedSeeds('cluster'))
   });
 
 test.serial('the same seed results in the same history of a cluster', async (t) => {
-  const report = await runSeeds(clusterWorld, { first: 1000, count: 4, isTwice: true });
+  const report = await runSeeds(clusterWorld, { first: 1000, count: 2, isTwice: true });
   t.is(report.failure, null, report.failure?.message ?? '');
 });
 

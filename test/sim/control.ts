@@ -3,8 +3,8 @@ import { controlWorld, faultyControlWorld } from './control-world.ts';
 import { runSeeds } from './sim-runner.ts';
 import { fixedSeeds } from './sim-seeds.ts';
 
-const PARTS = 2;
-const SEEDS_PER_PART = 10;
+const PARTS = 5;
+const SEEDS_PER_PART = 4;
 
 for (let part = 0; part < PARTS; part++) {
   const first = 1 + part * SEEDS_PER_PART;

@@ -4,8 +4,8 @@ import { clocksWorld, raftWorld } from './raft-world.ts';
 import { runSeeds } from './sim-runner.ts';
 
 // In parts, so that failures are reported early with their range of seeds.
-const PARTS = 3;
-const SEEDS_PER_PART = 50;
+const PARTS = 6;
+const SEEDS_PER_PART = 25;
 
 for (let part = 0; part < PARTS; part++) {
   const first = 1 + part * SEEDS_PER_PART;
@@ -27,11 +27,14 @@ for (const { seed, what } of fixedSeeds('raft')) {
   });
 }
 
-test.serial('reads by lease are linearizable within the configured clock drift', async (t) => {
-  const world = clocksWorld({ configuredPerMille: 400, actualPerMille: 400 });
-  const report = await runSeeds(world, { first: 1, count: 20, isTwice: false });
-  t.is(report.failure, null, report.failure?.message ?? '');
-});
+test.serial(
+  'long: reads by lease are linearizable within the configured clock drift',
+  async (t) => {
+    const world = clocksWorld({ configuredPerMille: 400, actualPerMille: 400 });
+    const report = await runSeeds(world, { first: 1, count: 20, isTwice: false });
+    t.is(report.failure, null, report.failure?.message ?? '');
+  },
+);
 
 test.serial('stale reads are detected if the clock drift exceeds the configured one', async (t) => {
   const world = clocksWorld({ configuredPerMille: 1, actualPerMille: 600 });
