@@ -16,6 +16,7 @@ import type { ManagerHandlers } from './manager-handlers.ts';
 import { assertTransition } from './tasks/task-transitions.ts';
 import { CanaryWatcher } from './orchestrator/index.ts';
 import { Dispatcher } from './dispatcher/index.ts';
+import { Demand } from './ingress/demand.ts';
 import { loadMember, newRaftId, saveMember } from './replication/member-file.ts';
 import type { MemberRecord } from './replication/member-file.ts';
 import { followLeader } from './replication/follow-leader.ts';
@@ -57,6 +58,7 @@ export class Manager {
   readonly #replicator: Replication;
   readonly #transport: ManagerTransport;
   readonly #membership: Membership;
+  readonly #demand: Demand;
   readonly #dispatcher: Dispatcher;
   readonly #leadership: Leadership;
   readonly #stopping = new AbortController();
@@ -101,7 +103,8 @@ export class Manager {
     const work = new AgentRequestRouter({ ...options, hostOf: hostsIn(this.store) });
     const images = new ImageIndex();
     const reportedImages = new ReportedImages();
-    const reported = { images, reportedImages };
+    this.#demand = new Demand({ ...options, store: this.store });
+    const reported = { images, reportedImages, demand: this.#demand };
     this.#dispatcher = new Dispatcher({ ...options, store: this.store, work, ...reported });
     this.#leadership = new Leadership({
       ...options,

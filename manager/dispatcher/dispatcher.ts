@@ -4,6 +4,7 @@ import { NodeState } from '#proto';
 import type { AgentHello, AgentMessage, Node, NodeDescription } from '#proto';
 import type { ImageIndex } from '#scheduler';
 import type { ReportedImages } from '../images/index.ts';
+import type { Demand } from '../ingress/demand.ts';
 import type { Commit, Store, StoreEvent, Subscription } from '../store/types.ts';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
 import { requireMember } from '../objects/refs.ts';
@@ -31,6 +32,7 @@ export interface DispatcherOptions {
   readonly work: AgentRequestRouter;
   readonly images: ImageIndex;
   readonly reportedImages?: ReportedImages;
+  readonly demand?: Demand;
 }
 
 /** Minimum time a new leader gives every node to connect. */
@@ -145,6 +147,7 @@ export class Dispatcher {
     this.#dirty.clear();
     this.#sending.clear();
     this.#options.work.stop();
+    this.#options.demand?.clear();
     for (const session of this.#sessions.values()) session.close(lostLeadership());
     this.#sessions.clear();
     this.#metrics.sessions.set(0);
@@ -204,6 +207,9 @@ export class Dispatcher {
       case 'tasksDrained':
         this.#networks.drained(session, body.tasksDrained.taskIds);
         break;
+      case 'proxyDemand':
+        this.#options.demand?.take(session.nodeId, body.proxyDemand);
+        break;
       case 'images':
         this.#options.images.set(session.nodeId, body.images.images);
         this.#options.reportedImages?.set(session.nodeId, body.images);
@@ -245,6 +251,7 @@ export class Dispatcher {
     if (earlier !== undefined) {
       earlier.close(new ClusterError('CANCELLED', 'the node has opened a newer session'));
       this.#detach(earlier);
+      this.#options.demand?.forgetNode(nodeId);
     }
     this.#liveness.watch(nodeId, Math.max(this.#shared.graceMs, registrationMs));
     void this.#register(session, hello);
@@ -309,6 +316,7 @@ export class Dispatcher {
     this.#detach(session);
     if (this.#sessions.get(session.nodeId) !== session) return;
     this.#sessions.delete(session.nodeId);
+    this.#options.demand?.forgetNode(session.nodeId);
     this.#metrics.sessions.set(this.#sessions.size);
   }
 
@@ -361,6 +369,10 @@ export class Dispatcher {
         break;
       case 'node':
         this.#onNode(event.kind, event.object, event.old);
+        break;
+      case 'service':
+        if (event.kind === 'remove' || event.object.spec?.autoscale === undefined)
+          this.#options.demand?.forgetService(event.object.id);
         break;
       case 'cluster':
         this.#onCluster();

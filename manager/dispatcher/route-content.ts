@@ -62,6 +62,7 @@ export function routedService(
     serviceId: service.id,
     name: service.spec?.name ?? '',
     routes,
+    isAutoscaled: service.spec?.autoscale !== undefined,
     ...canaryShare(tx, service),
   });
 }
