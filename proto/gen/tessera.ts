@@ -12668,6 +12668,110 @@ export const OpenExecResponse: MessageCodec<OpenExecResponse> = {
   },
 };
 
+export interface ProxyDemand {
+  readonly services: readonly ServiceRequests[];
+  readonly isUnknown: boolean;
+}
+export const ProxyDemand: MessageCodec<ProxyDemand> = {
+  typeName: 'tessera.v1.ProxyDemand',
+  fields: [
+    { name: 'services', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceRequests as MessageCodec<never> },
+    { name: 'isUnknown', number: 2, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { services: [], isUnknown: false, ...init };
+  },
+  write(m, w) {
+    for (const v of m.services) ServiceRequests.write(v, w.uint32(10).fork()).ldelim();
+    if (m.isUnknown !== false) w.uint32(16).bool(m.isUnknown);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ProxyDemand.write, m);
+  },
+  read(r, end) {
+    const m = ProxyDemand.create() as Mutable<ProxyDemand>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.services.push(ServiceRequests.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.isUnknown = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ProxyDemand;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ProxyDemand.read(r, r.len);
+  },
+};
+
+export interface ServiceRequests {
+  readonly serviceId: string;
+  readonly open: number;
+  readonly held: number;
+  readonly idleMs: number;
+}
+export const ServiceRequests: MessageCodec<ServiceRequests> = {
+  typeName: 'tessera.v1.ServiceRequests',
+  fields: [
+    { name: 'serviceId', number: 1, type: 'string', shape: 'one' },
+    { name: 'open', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'held', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'idleMs', number: 4, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { serviceId: '', open: 0, held: 0, idleMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.serviceId !== '') w.uint32(10).string(m.serviceId);
+    if (m.open !== 0) w.uint32(16).uint32(m.open);
+    if (m.held !== 0) w.uint32(24).uint32(m.held);
+    if (m.idleMs !== 0) w.uint32(32).uint64(safe(m.idleMs, 'idleMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ServiceRequests.write, m);
+  },
+  read(r, end) {
+    const m = ServiceRequests.create() as Mutable<ServiceRequests>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.serviceId = r.string();
+          break;
+        case 2:
+          m.open = r.uint32();
+          break;
+        case 3:
+          m.held = r.uint32();
+          break;
+        case 4:
+          m.idleMs = toSafe(r.uint64(), 'idleMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ServiceRequests;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ServiceRequests.read(r, r.len);
+  },
+};
+
 export interface GetNodeDataRequest {
 }
 export const GetNodeDataRequest: MessageCodec<GetNodeDataRequest> = {
@@ -12940,6 +13044,7 @@ export interface AgentMessage {
     | { readonly kind: 'restarting'; readonly restarting: Restarting }
     | { readonly kind: 'tasksDrained'; readonly tasksDrained: TasksDrained }
     | { readonly kind: 'logReport'; readonly logReport: LogReport }
+    | { readonly kind: 'proxyDemand'; readonly proxyDemand: ProxyDemand }
     | undefined;
 }
 export const AgentMessage: MessageCodec<AgentMessage> = {
@@ -12955,6 +13060,7 @@ export const AgentMessage: MessageCodec<AgentMessage> = {
     { name: 'restarting', number: 10, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => Restarting as MessageCodec<never> },
     { name: 'tasksDrained', number: 20, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => TasksDrained as MessageCodec<never> },
     { name: 'logReport', number: 200, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => LogReport as MessageCodec<never> },
+    { name: 'proxyDemand', number: 240, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => ProxyDemand as MessageCodec<never> },
   ],
   create(init) {
     return { ...init };
@@ -12990,6 +13096,9 @@ export const AgentMessage: MessageCodec<AgentMessage> = {
         break;
       case 'logReport':
         LogReport.write(m.body.logReport, w.uint32(1602).fork()).ldelim();
+        break;
+      case 'proxyDemand':
+        ProxyDemand.write(m.body.proxyDemand, w.uint32(1922).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -13033,6 +13142,9 @@ export const AgentMessage: MessageCodec<AgentMessage> = {
           break;
         case 200:
           m.body = { kind: 'logReport', logReport: LogReport.read(r, r.uint32() + r.pos) };
+          break;
+        case 240:
+          m.body = { kind: 'proxyDemand', proxyDemand: ProxyDemand.read(r, r.uint32() + r.pos) };
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -14076,6 +14188,7 @@ export interface RoutedService {
   readonly canaryTaskIds: readonly string[];
   readonly canaryPercent: number;
   readonly gateway?: GatewayTarget | undefined;
+  readonly isAutoscaled: boolean;
 }
 export const RoutedService: MessageCodec<RoutedService> = {
   typeName: 'tessera.v1.RoutedService',
@@ -14086,9 +14199,10 @@ export const RoutedService: MessageCodec<RoutedService> = {
     { name: 'canaryTaskIds', number: 4, type: 'string', shape: 'list' },
     { name: 'canaryPercent', number: 5, type: 'uint32', shape: 'one' },
     { name: 'gateway', number: 10, type: 'object', shape: 'one', message: (): MessageCodec<never> => GatewayTarget as MessageCodec<never> },
+    { name: 'isAutoscaled', number: 240, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { serviceId: '', name: '', routes: [], canaryTaskIds: [], canaryPercent: 0, ...init };
+    return { serviceId: '', name: '', routes: [], canaryTaskIds: [], canaryPercent: 0, isAutoscaled: false, ...init };
   },
   write(m, w) {
     if (m.serviceId !== '') w.uint32(10).string(m.serviceId);
@@ -14097,6 +14211,7 @@ export const RoutedService: MessageCodec<RoutedService> = {
     for (const v of m.canaryTaskIds) w.uint32(34).string(v);
     if (m.canaryPercent !== 0) w.uint32(40).uint32(m.canaryPercent);
     if (m.gateway !== undefined) GatewayTarget.write(m.gateway, w.uint32(82).fork()).ldelim();
+    if (m.isAutoscaled !== false) w.uint32(1920).bool(m.isAutoscaled);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -14126,6 +14241,9 @@ export const RoutedService: MessageCodec<RoutedService> = {
           break;
         case 10:
           m.gateway = GatewayTarget.read(r, r.uint32() + r.pos);
+          break;
+        case 240:
+          m.isAutoscaled = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
