@@ -51,6 +51,8 @@ export interface AgentOptions extends Basics {
   /** Omitted on a simulated host. */
   readonly connectStream?: ConnectStream;
   readonly storage: AgentStorage;
+  /** Keeps a history of the usage of the host and its tasks. Default: no. */
+  readonly samplesUsage?: boolean;
   /** Describes this host; called at startup and every 20 s. */
   readonly describe: () => Promise<NodeDescription>;
   /** What the managers send about this node: its object, their addresses, the trusted root certificate. */

@@ -17,6 +17,7 @@ import { StatusSender } from './session/status-sender.ts';
 import { reportedStatus } from './task/local-restart.ts';
 import { isNews } from './task/status.ts';
 import type { TaskView } from './task/task-record.ts';
+import { UsageSampler } from './usage/sampler.ts';
 import { VolumeStreams } from './volumes/volume-streams.ts';
 import { RequestHandler } from './requests/request-handler.ts';
 import { streamServer } from './streams/index.ts';
@@ -44,6 +45,7 @@ export class Agent {
   readonly #requests: RequestHandler;
   readonly #streams: StreamServer | undefined;
   readonly #imageReporter: ImageReporter;
+  readonly #usage: UsageSampler | undefined;
   readonly #order = new AssignmentOrder();
   readonly #statuses: StatusSender;
   readonly #abort = new AbortController();
@@ -119,9 +121,11 @@ export class Agent {
     const volumeStreams = new VolumeStreams(options.files.clusterVolumes, tasks);
     options.files.clusterVolumes.onChange(() => this.describeNow());
     this.#streams = streamServer(options, tasks, volumeStreams);
+    if (options.samplesUsage === true) this.#usage = new UsageSampler({ ...options, tasks });
     this.#requests = new RequestHandler({
       ...options,
       tasks,
+      usage: this.#usage,
       streams: this.#streams,
       volumeStreams,
       imagesChanged,
@@ -217,12 +221,14 @@ export class Agent {
     const rest = async (): Promise<void> => {
       // Stream processes may be slow to exit, so the state is saved concurrently.
       const streams = this.#streams?.stop();
+      const usage = this.#usage?.stop();
       await this.#reconciler.stop();
       await this.#booting;
       await this.#saver.close();
       await this.#payloads.close();
       await this.#networks.close();
       await streams;
+      await usage;
     };
     const { clock, log } = this.#options;
     await withDeadline(clock, stopDeadlineMs, 'stopping the agent', rest()).catch(
@@ -238,6 +244,7 @@ export class Agent {
     this.#requests.stop();
     this.#imageReporter.stop();
     this.#saver.abandon();
+    this.#usage?.abandon();
     this.#payloads.abandon();
     this.#networks.abandon();
     this.#statuses.stop();
@@ -259,6 +266,7 @@ export class Agent {
     await this.#saver.close();
     await this.#payloads.close();
     await this.#networks.close();
+    await this.#usage?.stop();
     await storage.clear();
   }
 
@@ -275,6 +283,7 @@ export class Agent {
     this.#abort.signal.throwIfAborted();
     log.info('agent started', { tasks: this.#reconciler.taskCount });
     this.#describeAgain();
+    this.#usage?.start();
     this.#session.start();
     this.#ready.resolve();
   }

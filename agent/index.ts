@@ -25,6 +25,7 @@
  * | `images/` | registries, archives, image store, pruning |
  * | `network/` | what tasks see of the network: interfaces, overlays, load balancing, DNS, firewall |
  * | `ingress/` | the proxy that serves routes: HAProxy's configuration, runtime socket and process |
+ * | `usage/` | samples of the usage of tasks, routes and the host, and their history |
  * | `runtime/` | the ports to container runtime and networks; containerd, and the simulated host of the tests |
  * | `host/` | the host's files, on-disk state, commands and health |
  *

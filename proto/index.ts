@@ -72,3 +72,5 @@ export {
   replicasOf,
   withinRange,
 } from './replicas.ts';
+export { coarseUsage, fineUsage, noSample } from './usage-steps.ts';
+export type { UsageResolution } from './usage-steps.ts';

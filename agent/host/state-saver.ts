@@ -9,7 +9,7 @@ export interface Savable<S> {
 
 export interface StateSaverOptions<S> {
   /** For logs and metrics. */
-  readonly what: 'assignments' | 'networks' | 'secrets';
+  readonly what: 'assignments' | 'networks' | 'secrets' | 'usage';
   /** Replaces the saved state. */
   readonly write: (state: S) => Promise<void>;
   /** How long `saveSoon` collects changes. */
@@ -47,7 +47,7 @@ export class StateSaver<S> {
     this.#options = options;
     this.#saves = options.metrics.counter(
       'tessera_agent_saves_total',
-      'Saves of the assignments, networks and secrets to disk, by outcome.',
+      'Saves of the assignments, networks, secrets and usage history to disk, by outcome.',
       ['what', 'outcome'],
     );
   }

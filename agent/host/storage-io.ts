@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Logger } from '#lib';
 import { ClusterError, messageOf } from '#lib';
 import { makeFolders } from '#lib/folders-io';
-import { AgentState, NetworkState, PayloadState } from '#proto';
+import { AgentState, NetworkState, PayloadState, UsageState } from '#proto';
 import type { MessageCodec } from '#proto';
 import { headerBytes, decryptFile, requireKnownFormat, encryptFile } from './encrypted-file.ts';
 import type { FileCipher } from './encrypted-file.ts';
@@ -15,6 +15,7 @@ export function fileStorage(directory: string, cipher: FileCipher, log: Logger):
   const assignments = new StateFile(directory, 'assignments', AgentState, cipher, log);
   const networks = new StateFile(directory, 'networks', NetworkState, cipher, log);
   const payloads = new StateFile(directory, 'secrets', PayloadState, cipher, log);
+  const usage = new StateFile(directory, 'usage', UsageState, cipher, log);
   return {
     load: () => assignments.load(),
     save: (state) => assignments.save(state),
@@ -22,10 +23,13 @@ export function fileStorage(directory: string, cipher: FileCipher, log: Logger):
     saveNetworks: (state) => networks.save(state),
     loadPayloads: () => payloads.load(),
     savePayloads: (state) => payloads.save(state),
+    loadUsage: () => usage.load(),
+    saveUsage: (state) => usage.save(state),
     async clear() {
       await assignments.clear();
       await networks.clear();
       await payloads.clear();
+      await usage.clear();
     },
   };
 }

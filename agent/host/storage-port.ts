@@ -1,5 +1,5 @@
 /** Port for the state that the agent keeps across restarts. Real: files (`storage-io.ts`). */
-import type { AgentState, NetworkState, PayloadState } from '#proto';
+import type { AgentState, NetworkState, PayloadState, UsageState } from '#proto';
 
 /** Size limit of the encoded state: about 10,000 tasks. */
 export const agentStateBytesMax = 64 << 20;
@@ -20,6 +20,9 @@ export interface AgentStorage {
   /** Likewise for the secrets and configs of its tasks. */
   loadPayloads(): Promise<PayloadState | undefined>;
   savePayloads(state: PayloadState): Promise<void>;
+  /** Likewise for the history of its usage. */
+  loadUsage(): Promise<UsageState | undefined>;
+  saveUsage(state: UsageState): Promise<void>;
   /** For a node that leaves the cluster. */
   clear(): Promise<void>;
 }

@@ -10,6 +10,7 @@ import type { Runtime } from '../runtime/port.ts';
 import type { StreamServer } from '../streams/stream-server.ts';
 import type { WorkStream } from '../session/session-port.ts';
 import type { TaskView } from '../task/task-record.ts';
+import type { UsageSampler } from '../usage/sampler.ts';
 import type { NetworkDiagnostics } from './network-diagnostics.ts';
 
 export interface ProxyAccess {
@@ -36,6 +37,7 @@ export interface RequestContext {
   readonly volumeStreams: VolumeStreams | undefined;
   readonly openObject: OpenObject | undefined;
   readonly proxy: ProxyAccess;
+  readonly usage: UsageSampler | undefined;
   readonly stream: WorkStream;
   /** Aborted when the request is cancelled. */
   readonly signal: AbortSignal;

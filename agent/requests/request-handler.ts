@@ -10,6 +10,7 @@ import type { Runtime } from '../runtime/port.ts';
 import type { ManagerClient, WorkStream } from '../session/session-port.ts';
 import type { StreamServer } from '../streams/stream-server.ts';
 import type { TaskView } from '../task/task-record.ts';
+import type { UsageSampler } from '../usage/sampler.ts';
 import type { ProxyAccess, RequestContext } from './request-context.ts';
 import {
   checkRegistryLogin,
@@ -27,6 +28,7 @@ import { readStats } from './stats.ts';
 import { diagnoseNetworks, tracePackets } from './networks.ts';
 import type { NetworkDiagnostics } from './network-diagnostics.ts';
 import { upgrade } from './upgrade.ts';
+import { readRecentUsage, readUsage } from './usage.ts';
 import {
   changeLocalVolume,
   receiveVolume,
@@ -57,6 +59,8 @@ export interface RequestHandlerOptions extends Omit<ProxyAccess, 'startedAtMs'> 
   readonly openObject?: OpenObject;
   /** Omitted on a simulated host. */
   readonly streams?: StreamServer | undefined;
+  /** Omitted if the node does not sample its usage. */
+  readonly usage?: UsageSampler | undefined;
   /** Called when a request may have changed the host's images. */
   readonly imagesChanged?: () => void;
   /** The same for its local volumes. */
@@ -159,7 +163,7 @@ export class RequestHandler {
     isRefused: boolean,
   ): Promise<WorkDone> {
     const { nodeId, runtime, clock, networkDiagnostics, upgrader, streams } = this.#options;
-    const { openObject } = this.#options;
+    const { openObject, usage } = this.#options;
     try {
       if (isRefused)
         throw new ClusterError(
@@ -171,7 +175,7 @@ export class RequestHandler {
       const volumes = files.clusterVolumes;
       const data = { files, volumes, volumeStreams, openObject, currentTasks: this.#options.tasks };
       const parts = { networkDiagnostics, upgrader, streams, ...data, stream, proxy: this.#proxy };
-      await perform(request, { nodeId, runtime, clock, tasks, ...parts, signal });
+      await perform(request, { nodeId, runtime, clock, tasks, usage, ...parts, signal });
       if (changesImages.has(request.kind?.kind)) this.#options.imagesChanged?.();
       if (request.kind?.kind === 'localVolume') this.#options.volumesChanged?.();
       return WorkDone.create();
@@ -205,6 +209,10 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return streamLogs(kind.logs, context);
     case 'readStats':
       return readStats(kind.readStats, context);
+    case 'readUsage':
+      return readUsage(kind.readUsage, context);
+    case 'readRecentUsage':
+      return readRecentUsage(kind.readRecentUsage, context);
     case 'checkProxy':
       return checkProxy(kind.checkProxy, context);
     case 'loadImage':

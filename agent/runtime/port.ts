@@ -221,6 +221,17 @@ export interface ContainerStats {
   readonly writtenBytes: number;
 }
 
+/** The part of `ContainerStats` that is sampled continuously. */
+export type ContainerUsage = Pick<ContainerStats, 'cpuUs' | 'memoryBytes'>;
+
+/** The usage of all processes of the host. */
+export interface HostUsage {
+  /** CPU time since the host's start. */
+  readonly cpuUs: number;
+  /** Excludes what the kernel can reclaim. */
+  readonly memoryBytes: number;
+}
+
 export interface VolumeContent {
   readonly image: string;
   /** Absolute path in the image. */
@@ -274,6 +285,10 @@ export interface Runtime {
   list(signal: AbortSignal): Promise<readonly ContainerState[]>;
   /** Undefined if the container has exited. */
   stats(container: Pick<ContainerState, 'id' | 'pid'>): ContainerStats | undefined;
+  /** Like `stats`, at a fraction of the cost. */
+  usage(id: string): ContainerUsage | undefined;
+  /** Undefined if it cannot be read. */
+  hostUsage(): HostUsage | undefined;
   /**
    * Reports each exit at least once, including those during a lost connection to the runtime, but none of an earlier container
    * with the same id. Returns a function to unsubscribe.

@@ -177,6 +177,7 @@ class HostedAgent implements AgentPart {
       managerClient: withCertificateRoot(connections, this.#parameters.certificateRoot),
       connectStream: streamConnector(this.#parameters.streamSocketFor, this.#parameters.clock),
       storage,
+      samplesUsage: true,
       describe: () => this.#describe(host),
       onManagerTime: (nowMs) => this.#monitor?.setManagerTime(nowMs),
       onSession: (info) => {

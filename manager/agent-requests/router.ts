@@ -22,6 +22,8 @@ export type AgentAnswer = Extract<
       | 'volumeReady'
       | 'volumeChunk'
       | 'foundBlobs'
+      | 'nodeUsage'
+      | 'recentUsage'
       | 'proxyReport'
       | 'nodeTaskStats';
   }
@@ -265,6 +267,8 @@ export class AgentRequestRouter {
       case 'volumeReady':
       case 'volumeChunk':
       case 'foundBlobs':
+      case 'nodeUsage':
+      case 'recentUsage':
       case 'proxyReport':
       case 'nodeTaskStats':
         // The request is done once the reader has stopped reading.

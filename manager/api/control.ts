@@ -41,6 +41,7 @@ import { simulateHandlers } from './placement/simulate.ts';
 import { stackHandlers } from './stacks/stacks.ts';
 import { statsHandlers } from './services/task-stats.ts';
 import { taskHandlers } from './services/tasks.ts';
+import { usageHandlers } from './services/usage.ts';
 import { upgradeHandlers } from './nodes/upgrade-node.ts';
 import { volumeDataHandlers } from './volumes/volume-data.ts';
 import { volumeHandlers } from './volumes/volumes.ts';
@@ -71,6 +72,7 @@ const groups = [
   updateHandlers,
   taskHandlers,
   statsHandlers,
+  usageHandlers,
   explainHandlers,
   rebalanceHandlers,
   simulateHandlers,

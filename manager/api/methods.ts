@@ -92,6 +92,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   listTasks: read('task', 'list', 'viewer'),
   getTask: read('task', 'inspect', 'viewer'),
   getTaskStats: read('task', 'stats', 'viewer'),
+  getUsageHistory: read('task', 'usage', 'viewer'),
   exec: write('task', 'exec', 'deployer'),
   // The leader's part of Exec, called by the manager that relays it.
   openExec: write('task', 'open-exec', 'deployer'),

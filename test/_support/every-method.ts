@@ -79,6 +79,7 @@ export function everyMethod(
     listTasks: ['viewer', { nodeRef: 'host1', includeHistory: true }],
     getTask: ['viewer', { ref: task }],
     getTaskStats: ['viewer', {}],
+    getUsageHistory: ['viewer', { refs: [service, task], isAllNodes: true, includesTasks: true }],
     listStacks: ['viewer', {}],
     getStack: ['viewer', { ref: stack }],
     listStackRevisions: ['viewer', { ref: stack }],

@@ -9,6 +9,8 @@ import type {
   ContainerPlan,
   ContainerState,
   ContainerStats,
+  ContainerUsage,
+  HostUsage,
   ExecRequest,
   ExecResult,
   LogRecord,
@@ -40,7 +42,7 @@ import { readHostFeatures } from './host-features-io.ts';
 import type { HostFeatures } from './host-features-io.ts';
 import { hostPlatform, hostResources, kernelVersion, operatingSystem } from './host-info-io.ts';
 import type { ContainerLogs } from './logs/logs-io.ts';
-import { containerStats } from './container-stats-io.ts';
+import { containerStats, containerUsage, hostUsage } from './container-stats-io.ts';
 import { hadMemoryKill } from './memory-events-io.ts';
 import { buildSpec, cgroupPathOf } from './oci/oci-spec.ts';
 import { OpenFilesLimit } from './oci/open-files-io.ts';
@@ -334,6 +336,14 @@ export class ContainerdRuntime implements Runtime {
 
   stats({ id, pid }: Pick<ContainerState, 'id' | 'pid'>): ContainerStats | undefined {
     return containerStats(cgroupPathOf(this.#options.cgroupParent, id), pid);
+  }
+
+  usage(id: string): ContainerUsage | undefined {
+    return containerUsage(cgroupPathOf(this.#options.cgroupParent, id));
+  }
+
+  hostUsage(): HostUsage | undefined {
+    return hostUsage();
   }
 
   #withMemory(state: ContainerState): ContainerState {

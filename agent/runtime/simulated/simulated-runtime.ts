@@ -6,6 +6,8 @@ import type {
   ContainerPlan,
   ContainerState,
   ContainerStats,
+  ContainerUsage,
+  HostUsage,
   ExecRequest,
   ExecResult,
   LogRecord,
@@ -293,6 +295,19 @@ export class SimulatedRuntime implements Runtime {
   stats({ id }: Pick<ContainerState, 'id'>): ContainerStats | undefined {
     const container = this.#containers.get(id);
     return container?.phase === 'running' ? this.statsOf(id) : undefined;
+  }
+
+  usage(id: string): ContainerUsage | undefined {
+    return this.stats({ id });
+  }
+
+  /** Only its containers use a simulated host. */
+  hostUsage(): HostUsage {
+    const all = [...this.#containers.keys()].flatMap((id) => this.usage(id) ?? []);
+    return {
+      cpuUs: all.reduce((sum, { cpuUs }) => sum + cpuUs, 0),
+      memoryBytes: all.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
+    };
   }
 
   /** Reports missed exits, as after a reconnect. */

@@ -1,5 +1,5 @@
 import { ClusterError } from '#lib';
-import { AgentState, NetworkState, PayloadState } from '#proto';
+import { AgentState, NetworkState, PayloadState, UsageState } from '#proto';
 import type { AgentStorage } from '../../host/storage-port.ts';
 
 /** Storage in memory that outlives the agent. State is encoded and decoded, as on disk. */
@@ -7,6 +7,7 @@ export class SimulatedStorage implements AgentStorage {
   #bytes: Uint8Array | undefined;
   #networkBytes: Uint8Array | undefined;
   #payloadBytes: Uint8Array | undefined;
+  #usageBytes: Uint8Array | undefined;
   /** While true, saves fail. */
   isFull = false;
   saveCount = 0;
@@ -44,7 +45,19 @@ export class SimulatedStorage implements AgentStorage {
     return Promise.resolve();
   }
 
+  loadUsage(): Promise<UsageState | undefined> {
+    const bytes = this.#usageBytes;
+    return Promise.resolve(bytes === undefined ? undefined : UsageState.decode(bytes));
+  }
+
+  saveUsage(state: UsageState): Promise<void> {
+    if (this.isFull) return this.#refused();
+    this.#usageBytes = UsageState.encode(state);
+    return Promise.resolve();
+  }
+
   clear(): Promise<void> {
+    this.#usageBytes = undefined;
     this.#bytes = undefined;
     this.#networkBytes = undefined;
     this.#payloadBytes = undefined;

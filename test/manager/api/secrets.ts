@@ -74,6 +74,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   rotateConfig: { ref: 'app', data: Buffer.from('text') },
   createVolume: { spec: { name: 'data' } },
   getTaskStats: {},
+  getUsageHistory: { isAllNodes: true },
   updateVolume: { ref: 'data', spec: { name: 'data' } },
   listVolumes: {},
   getVolume: { ref: 'data' },
