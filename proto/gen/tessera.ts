@@ -843,6 +843,19 @@ export const StoreActionKindNames: Readonly<Record<number, string>> = {
   3: 'PATCH',
 };
 
+
+export const UsageKind = {
+  SERVICE: 0,
+  TASK: 1,
+  NODE: 2,
+} as const;
+export type UsageKind = (typeof UsageKind)[keyof typeof UsageKind];
+export const UsageKindNames: Readonly<Record<number, string>> = {
+  0: 'SERVICE',
+  1: 'TASK',
+  2: 'NODE',
+};
+
 export interface Grant {
   readonly role: Role;
   readonly stackPattern: string;
@@ -14752,6 +14765,8 @@ export interface WorkRequest {
     | { readonly kind: 'findBlobs'; readonly findBlobs: WorkFindBlobs }
     | { readonly kind: 'uploadVolume'; readonly uploadVolume: WorkUploadVolume }
     | { readonly kind: 'readStats'; readonly readStats: WorkReadStats }
+    | { readonly kind: 'readUsage'; readonly readUsage: WorkReadUsage }
+    | { readonly kind: 'readRecentUsage'; readonly readRecentUsage: WorkReadRecentUsage }
     | { readonly kind: 'checkProxy'; readonly checkProxy: WorkCheckProxy }
     | undefined;
 }
@@ -14779,6 +14794,8 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'findBlobs', number: 120, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkFindBlobs as MessageCodec<never> },
     { name: 'uploadVolume', number: 160, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkUploadVolume as MessageCodec<never> },
     { name: 'readStats', number: 180, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadStats as MessageCodec<never> },
+    { name: 'readUsage', number: 220, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadUsage as MessageCodec<never> },
+    { name: 'readRecentUsage', number: 221, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadRecentUsage as MessageCodec<never> },
     { name: 'checkProxy', number: 190, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkCheckProxy as MessageCodec<never> },
   ],
   create(init) {
@@ -14846,6 +14863,12 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'readStats':
         WorkReadStats.write(m.kind.readStats, w.uint32(1442).fork()).ldelim();
+        break;
+      case 'readUsage':
+        WorkReadUsage.write(m.kind.readUsage, w.uint32(1762).fork()).ldelim();
+        break;
+      case 'readRecentUsage':
+        WorkReadRecentUsage.write(m.kind.readRecentUsage, w.uint32(1770).fork()).ldelim();
         break;
       case 'checkProxy':
         WorkCheckProxy.write(m.kind.checkProxy, w.uint32(1522).fork()).ldelim();
@@ -14925,6 +14948,12 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 180:
           m.kind = { kind: 'readStats', readStats: WorkReadStats.read(r, r.uint32() + r.pos) };
+          break;
+        case 220:
+          m.kind = { kind: 'readUsage', readUsage: WorkReadUsage.read(r, r.uint32() + r.pos) };
+          break;
+        case 221:
+          m.kind = { kind: 'readRecentUsage', readRecentUsage: WorkReadRecentUsage.read(r, r.uint32() + r.pos) };
           break;
         case 190:
           m.kind = { kind: 'checkProxy', checkProxy: WorkCheckProxy.read(r, r.uint32() + r.pos) };
@@ -16494,6 +16523,8 @@ export interface WorkUp {
     | { readonly kind: 'volumeChunk'; readonly volumeChunk: Uint8Array }
     | { readonly kind: 'foundBlobs'; readonly foundBlobs: FoundBlobs }
     | { readonly kind: 'nodeTaskStats'; readonly nodeTaskStats: NodeTaskStats }
+    | { readonly kind: 'nodeUsage'; readonly nodeUsage: NodeUsage }
+    | { readonly kind: 'recentUsage'; readonly recentUsage: RecentUsage }
     | { readonly kind: 'proxyReport'; readonly proxyReport: ProxyReport }
     | undefined;
 }
@@ -16514,6 +16545,8 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'volumeChunk', number: 91, type: 'bytes', shape: 'one', oneof: 'body' },
     { name: 'foundBlobs', number: 120, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => FoundBlobs as MessageCodec<never> },
     { name: 'nodeTaskStats', number: 180, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeTaskStats as MessageCodec<never> },
+    { name: 'nodeUsage', number: 220, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeUsage as MessageCodec<never> },
+    { name: 'recentUsage', number: 221, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => RecentUsage as MessageCodec<never> },
     { name: 'proxyReport', number: 190, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => ProxyReport as MessageCodec<never> },
   ],
   create(init) {
@@ -16562,6 +16595,12 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'nodeTaskStats':
         NodeTaskStats.write(m.body.nodeTaskStats, w.uint32(1442).fork()).ldelim();
+        break;
+      case 'nodeUsage':
+        NodeUsage.write(m.body.nodeUsage, w.uint32(1762).fork()).ldelim();
+        break;
+      case 'recentUsage':
+        RecentUsage.write(m.body.recentUsage, w.uint32(1770).fork()).ldelim();
         break;
       case 'proxyReport':
         ProxyReport.write(m.body.proxyReport, w.uint32(1522).fork()).ldelim();
@@ -16620,6 +16659,12 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 180:
           m.body = { kind: 'nodeTaskStats', nodeTaskStats: NodeTaskStats.read(r, r.uint32() + r.pos) };
+          break;
+        case 220:
+          m.body = { kind: 'nodeUsage', nodeUsage: NodeUsage.read(r, r.uint32() + r.pos) };
+          break;
+        case 221:
+          m.body = { kind: 'recentUsage', recentUsage: RecentUsage.read(r, r.uint32() + r.pos) };
           break;
         case 190:
           m.body = { kind: 'proxyReport', proxyReport: ProxyReport.read(r, r.uint32() + r.pos) };
@@ -33759,6 +33804,810 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
   },
 };
 
+export interface UsageSeries {
+  readonly kind: UsageKind;
+  readonly id: string;
+  readonly name: string;
+  readonly serviceId: string;
+  readonly slot: number;
+  readonly nodeId: string;
+  readonly nodeHostname: string;
+  readonly cpus: readonly number[];
+  readonly memoryBytes: readonly number[];
+  readonly peakCpus: readonly number[];
+  readonly peakMemoryBytes: readonly number[];
+  readonly tasks: readonly number[];
+  readonly oomKills: readonly number[];
+  readonly oomLimitBytes: readonly number[];
+  readonly requestsPerSecond: readonly number[];
+  readonly errorsPerSecond: readonly number[];
+  readonly latencyMs: readonly number[];
+}
+export const UsageSeries: MessageCodec<UsageSeries> = {
+  typeName: 'tessera.v1.UsageSeries',
+  fields: [
+    { name: 'kind', number: 1, type: 'object', shape: 'one', names: UsageKindNames },
+    { name: 'id', number: 2, type: 'string', shape: 'one' },
+    { name: 'name', number: 3, type: 'string', shape: 'one' },
+    { name: 'serviceId', number: 4, type: 'string', shape: 'one' },
+    { name: 'slot', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'nodeId', number: 6, type: 'string', shape: 'one' },
+    { name: 'nodeHostname', number: 7, type: 'string', shape: 'one' },
+    { name: 'cpus', number: 10, type: 'float', shape: 'list' },
+    { name: 'memoryBytes', number: 11, type: 'float', shape: 'list' },
+    { name: 'peakCpus', number: 12, type: 'float', shape: 'list' },
+    { name: 'peakMemoryBytes', number: 13, type: 'float', shape: 'list' },
+    { name: 'tasks', number: 14, type: 'float', shape: 'list' },
+    { name: 'oomKills', number: 15, type: 'float', shape: 'list' },
+    { name: 'oomLimitBytes', number: 16, type: 'float', shape: 'list' },
+    { name: 'requestsPerSecond', number: 20, type: 'float', shape: 'list' },
+    { name: 'errorsPerSecond', number: 21, type: 'float', shape: 'list' },
+    { name: 'latencyMs', number: 22, type: 'float', shape: 'list' },
+  ],
+  create(init) {
+    return { kind: 0, id: '', name: '', serviceId: '', slot: 0, nodeId: '', nodeHostname: '', cpus: [], memoryBytes: [], peakCpus: [], peakMemoryBytes: [], tasks: [], oomKills: [], oomLimitBytes: [], requestsPerSecond: [], errorsPerSecond: [], latencyMs: [], ...init };
+  },
+  write(m, w) {
+    if (m.kind !== 0) w.uint32(8).int32(m.kind);
+    if (m.id !== '') w.uint32(18).string(m.id);
+    if (m.name !== '') w.uint32(26).string(m.name);
+    if (m.serviceId !== '') w.uint32(34).string(m.serviceId);
+    if (m.slot !== 0) w.uint32(40).uint32(m.slot);
+    if (m.nodeId !== '') w.uint32(50).string(m.nodeId);
+    if (m.nodeHostname !== '') w.uint32(58).string(m.nodeHostname);
+    if (m.cpus.length > 0) {
+      w.uint32(82).fork();
+      for (const v of m.cpus) w.float(v);
+      w.ldelim();
+    }
+    if (m.memoryBytes.length > 0) {
+      w.uint32(90).fork();
+      for (const v of m.memoryBytes) w.float(v);
+      w.ldelim();
+    }
+    if (m.peakCpus.length > 0) {
+      w.uint32(98).fork();
+      for (const v of m.peakCpus) w.float(v);
+      w.ldelim();
+    }
+    if (m.peakMemoryBytes.length > 0) {
+      w.uint32(106).fork();
+      for (const v of m.peakMemoryBytes) w.float(v);
+      w.ldelim();
+    }
+    if (m.tasks.length > 0) {
+      w.uint32(114).fork();
+      for (const v of m.tasks) w.float(v);
+      w.ldelim();
+    }
+    if (m.oomKills.length > 0) {
+      w.uint32(122).fork();
+      for (const v of m.oomKills) w.float(v);
+      w.ldelim();
+    }
+    if (m.oomLimitBytes.length > 0) {
+      w.uint32(130).fork();
+      for (const v of m.oomLimitBytes) w.float(v);
+      w.ldelim();
+    }
+    if (m.requestsPerSecond.length > 0) {
+      w.uint32(162).fork();
+      for (const v of m.requestsPerSecond) w.float(v);
+      w.ldelim();
+    }
+    if (m.errorsPerSecond.length > 0) {
+      w.uint32(170).fork();
+      for (const v of m.errorsPerSecond) w.float(v);
+      w.ldelim();
+    }
+    if (m.latencyMs.length > 0) {
+      w.uint32(178).fork();
+      for (const v of m.latencyMs) w.float(v);
+      w.ldelim();
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UsageSeries.write, m);
+  },
+  read(r, end) {
+    const m = UsageSeries.create() as Mutable<UsageSeries>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.kind = r.int32() as UsageKind;
+          break;
+        case 2:
+          m.id = r.string();
+          break;
+        case 3:
+          m.name = r.string();
+          break;
+        case 4:
+          m.serviceId = r.string();
+          break;
+        case 5:
+          m.slot = r.uint32();
+          break;
+        case 6:
+          m.nodeId = r.string();
+          break;
+        case 7:
+          m.nodeHostname = r.string();
+          break;
+        case 10:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.cpus.push(r.float());
+          } else m.cpus.push(r.float());
+          break;
+        case 11:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.memoryBytes.push(r.float());
+          } else m.memoryBytes.push(r.float());
+          break;
+        case 12:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.peakCpus.push(r.float());
+          } else m.peakCpus.push(r.float());
+          break;
+        case 13:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.peakMemoryBytes.push(r.float());
+          } else m.peakMemoryBytes.push(r.float());
+          break;
+        case 14:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.tasks.push(r.float());
+          } else m.tasks.push(r.float());
+          break;
+        case 15:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.oomKills.push(r.float());
+          } else m.oomKills.push(r.float());
+          break;
+        case 16:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.oomLimitBytes.push(r.float());
+          } else m.oomLimitBytes.push(r.float());
+          break;
+        case 20:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.requestsPerSecond.push(r.float());
+          } else m.requestsPerSecond.push(r.float());
+          break;
+        case 21:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.errorsPerSecond.push(r.float());
+          } else m.errorsPerSecond.push(r.float());
+          break;
+        case 22:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.latencyMs.push(r.float());
+          } else m.latencyMs.push(r.float());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UsageSeries;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UsageSeries.read(r, r.len);
+  },
+};
+
+export interface GetUsageHistoryRequest {
+  readonly refs: readonly string[];
+  readonly nodeRefs: readonly string[];
+  readonly isAllNodes: boolean;
+  readonly durationMs: number;
+  readonly includesTasks: boolean;
+}
+export const GetUsageHistoryRequest: MessageCodec<GetUsageHistoryRequest> = {
+  typeName: 'tessera.v1.GetUsageHistoryRequest',
+  fields: [
+    { name: 'refs', number: 1, type: 'string', shape: 'list' },
+    { name: 'nodeRefs', number: 2, type: 'string', shape: 'list' },
+    { name: 'isAllNodes', number: 3, type: 'bool', shape: 'one' },
+    { name: 'durationMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'includesTasks', number: 5, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { refs: [], nodeRefs: [], isAllNodes: false, durationMs: 0, includesTasks: false, ...init };
+  },
+  write(m, w) {
+    for (const v of m.refs) w.uint32(10).string(v);
+    for (const v of m.nodeRefs) w.uint32(18).string(v);
+    if (m.isAllNodes !== false) w.uint32(24).bool(m.isAllNodes);
+    if (m.durationMs !== 0) w.uint32(32).uint64(safe(m.durationMs, 'durationMs'));
+    if (m.includesTasks !== false) w.uint32(40).bool(m.includesTasks);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GetUsageHistoryRequest.write, m);
+  },
+  read(r, end) {
+    const m = GetUsageHistoryRequest.create() as Mutable<GetUsageHistoryRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.refs.push(r.string());
+          break;
+        case 2:
+          m.nodeRefs.push(r.string());
+          break;
+        case 3:
+          m.isAllNodes = r.bool();
+          break;
+        case 4:
+          m.durationMs = toSafe(r.uint64(), 'durationMs');
+          break;
+        case 5:
+          m.includesTasks = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GetUsageHistoryRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GetUsageHistoryRequest.read(r, r.len);
+  },
+};
+
+export interface GetUsageHistoryResponse {
+  readonly startMs: number;
+  readonly stepMs: number;
+  readonly steps: number;
+  readonly series: readonly UsageSeries[];
+  readonly errors: Readonly<Record<string, string>>;
+  readonly isPartial: boolean;
+  readonly hasMoreTasks: boolean;
+}
+export const GetUsageHistoryResponse: MessageCodec<GetUsageHistoryResponse> = {
+  typeName: 'tessera.v1.GetUsageHistoryResponse',
+  fields: [
+    { name: 'startMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'stepMs', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'steps', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'series', number: 4, type: 'object', shape: 'list', message: (): MessageCodec<never> => UsageSeries as MessageCodec<never> },
+    { name: 'errors', number: 5, type: 'string', shape: 'map' },
+    { name: 'isPartial', number: 6, type: 'bool', shape: 'one' },
+    { name: 'hasMoreTasks', number: 7, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { startMs: 0, stepMs: 0, steps: 0, series: [], errors: {}, isPartial: false, hasMoreTasks: false, ...init };
+  },
+  write(m, w) {
+    if (m.startMs !== 0) w.uint32(8).uint64(safe(m.startMs, 'startMs'));
+    if (m.stepMs !== 0) w.uint32(16).uint32(m.stepMs);
+    if (m.steps !== 0) w.uint32(24).uint32(m.steps);
+    for (const v of m.series) UsageSeries.write(v, w.uint32(34).fork()).ldelim();
+    for (const [k, v] of Object.entries(m.errors)) {
+      const e = w.uint32(42).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.isPartial !== false) w.uint32(48).bool(m.isPartial);
+    if (m.hasMoreTasks !== false) w.uint32(56).bool(m.hasMoreTasks);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GetUsageHistoryResponse.write, m);
+  },
+  read(r, end) {
+    const m = GetUsageHistoryResponse.create() as Mutable<GetUsageHistoryResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.startMs = toSafe(r.uint64(), 'startMs');
+          break;
+        case 2:
+          m.stepMs = r.uint32();
+          break;
+        case 3:
+          m.steps = r.uint32();
+          break;
+        case 4:
+          m.series.push(UsageSeries.read(r, r.uint32() + r.pos));
+          break;
+        case 5:
+          readMapEntry(r, m.errors, '', () => r.string());
+          break;
+        case 6:
+          m.isPartial = r.bool();
+          break;
+        case 7:
+          m.hasMoreTasks = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GetUsageHistoryResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GetUsageHistoryResponse.read(r, r.len);
+  },
+};
+
+export interface WorkReadUsage {
+  readonly nowMs: number;
+  readonly startMs: number;
+  readonly stepMs: number;
+  readonly steps: number;
+  readonly serviceIds: readonly string[];
+  readonly taskIds: readonly string[];
+  readonly includesNode: boolean;
+  readonly serviceTasksMax: number;
+}
+export const WorkReadUsage: MessageCodec<WorkReadUsage> = {
+  typeName: 'tessera.v1.WorkReadUsage',
+  fields: [
+    { name: 'nowMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'startMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'stepMs', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'steps', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'serviceIds', number: 5, type: 'string', shape: 'list' },
+    { name: 'taskIds', number: 6, type: 'string', shape: 'list' },
+    { name: 'includesNode', number: 7, type: 'bool', shape: 'one' },
+    { name: 'serviceTasksMax', number: 8, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { nowMs: 0, startMs: 0, stepMs: 0, steps: 0, serviceIds: [], taskIds: [], includesNode: false, serviceTasksMax: 0, ...init };
+  },
+  write(m, w) {
+    if (m.nowMs !== 0) w.uint32(8).uint64(safe(m.nowMs, 'nowMs'));
+    if (m.startMs !== 0) w.uint32(16).uint64(safe(m.startMs, 'startMs'));
+    if (m.stepMs !== 0) w.uint32(24).uint32(m.stepMs);
+    if (m.steps !== 0) w.uint32(32).uint32(m.steps);
+    for (const v of m.serviceIds) w.uint32(42).string(v);
+    for (const v of m.taskIds) w.uint32(50).string(v);
+    if (m.includesNode !== false) w.uint32(56).bool(m.includesNode);
+    if (m.serviceTasksMax !== 0) w.uint32(64).uint32(m.serviceTasksMax);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkReadUsage.write, m);
+  },
+  read(r, end) {
+    const m = WorkReadUsage.create() as Mutable<WorkReadUsage>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nowMs = toSafe(r.uint64(), 'nowMs');
+          break;
+        case 2:
+          m.startMs = toSafe(r.uint64(), 'startMs');
+          break;
+        case 3:
+          m.stepMs = r.uint32();
+          break;
+        case 4:
+          m.steps = r.uint32();
+          break;
+        case 5:
+          m.serviceIds.push(r.string());
+          break;
+        case 6:
+          m.taskIds.push(r.string());
+          break;
+        case 7:
+          m.includesNode = r.bool();
+          break;
+        case 8:
+          m.serviceTasksMax = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkReadUsage;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkReadUsage.read(r, r.len);
+  },
+};
+
+export interface NodeUsage {
+  readonly series: readonly UsageSeries[];
+  readonly isSampled: readonly boolean[];
+}
+export const NodeUsage: MessageCodec<NodeUsage> = {
+  typeName: 'tessera.v1.NodeUsage',
+  fields: [
+    { name: 'series', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => UsageSeries as MessageCodec<never> },
+    { name: 'isSampled', number: 2, type: 'bool', shape: 'list' },
+  ],
+  create(init) {
+    return { series: [], isSampled: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.series) UsageSeries.write(v, w.uint32(10).fork()).ldelim();
+    if (m.isSampled.length > 0) {
+      w.uint32(18).fork();
+      for (const v of m.isSampled) w.bool(v);
+      w.ldelim();
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(NodeUsage.write, m);
+  },
+  read(r, end) {
+    const m = NodeUsage.create() as Mutable<NodeUsage>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.series.push(UsageSeries.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.isSampled.push(r.bool());
+          } else m.isSampled.push(r.bool());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as NodeUsage;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return NodeUsage.read(r, r.len);
+  },
+};
+
+export interface WorkReadRecentUsage {
+  readonly taskIds: readonly string[];
+}
+export const WorkReadRecentUsage: MessageCodec<WorkReadRecentUsage> = {
+  typeName: 'tessera.v1.WorkReadRecentUsage',
+  fields: [
+    { name: 'taskIds', number: 1, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { taskIds: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.taskIds) w.uint32(10).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkReadRecentUsage.write, m);
+  },
+  read(r, end) {
+    const m = WorkReadRecentUsage.create() as Mutable<WorkReadRecentUsage>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.taskIds.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkReadRecentUsage;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkReadRecentUsage.read(r, r.len);
+  },
+};
+
+export interface RecentUsage {
+  readonly tasks: readonly RecentTaskUsage[];
+}
+export const RecentUsage: MessageCodec<RecentUsage> = {
+  typeName: 'tessera.v1.RecentUsage',
+  fields: [
+    { name: 'tasks', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => RecentTaskUsage as MessageCodec<never> },
+  ],
+  create(init) {
+    return { tasks: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.tasks) RecentTaskUsage.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RecentUsage.write, m);
+  },
+  read(r, end) {
+    const m = RecentUsage.create() as Mutable<RecentUsage>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.tasks.push(RecentTaskUsage.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RecentUsage;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RecentUsage.read(r, r.len);
+  },
+};
+
+export interface RecentTaskUsage {
+  readonly taskId: string;
+  readonly cpuNano: number;
+  readonly memoryBytes: number;
+  readonly windowMs: number;
+  readonly ageMs: number;
+}
+export const RecentTaskUsage: MessageCodec<RecentTaskUsage> = {
+  typeName: 'tessera.v1.RecentTaskUsage',
+  fields: [
+    { name: 'taskId', number: 1, type: 'string', shape: 'one' },
+    { name: 'cpuNano', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'memoryBytes', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'windowMs', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'ageMs', number: 5, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { taskId: '', cpuNano: 0, memoryBytes: 0, windowMs: 0, ageMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.taskId !== '') w.uint32(10).string(m.taskId);
+    if (m.cpuNano !== 0) w.uint32(16).uint64(safe(m.cpuNano, 'cpuNano'));
+    if (m.memoryBytes !== 0) w.uint32(24).uint64(safe(m.memoryBytes, 'memoryBytes'));
+    if (m.windowMs !== 0) w.uint32(32).uint32(m.windowMs);
+    if (m.ageMs !== 0) w.uint32(40).uint32(m.ageMs);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RecentTaskUsage.write, m);
+  },
+  read(r, end) {
+    const m = RecentTaskUsage.create() as Mutable<RecentTaskUsage>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.taskId = r.string();
+          break;
+        case 2:
+          m.cpuNano = toSafe(r.uint64(), 'cpuNano');
+          break;
+        case 3:
+          m.memoryBytes = toSafe(r.uint64(), 'memoryBytes');
+          break;
+        case 4:
+          m.windowMs = r.uint32();
+          break;
+        case 5:
+          m.ageMs = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RecentTaskUsage;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RecentTaskUsage.read(r, r.len);
+  },
+};
+
+export interface UsageState {
+  readonly atMs: number;
+  readonly wallClockMs: number;
+  readonly series: readonly SavedSeries[];
+}
+export const UsageState: MessageCodec<UsageState> = {
+  typeName: 'tessera.v1.UsageState',
+  fields: [
+    { name: 'atMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'wallClockMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'series', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => SavedSeries as MessageCodec<never> },
+  ],
+  create(init) {
+    return { atMs: 0, wallClockMs: 0, series: [], ...init };
+  },
+  write(m, w) {
+    if (m.atMs !== 0) w.uint32(8).uint64(safe(m.atMs, 'atMs'));
+    if (m.wallClockMs !== 0) w.uint32(16).uint64(safe(m.wallClockMs, 'wallClockMs'));
+    for (const v of m.series) SavedSeries.write(v, w.uint32(26).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UsageState.write, m);
+  },
+  read(r, end) {
+    const m = UsageState.create() as Mutable<UsageState>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 2:
+          m.wallClockMs = toSafe(r.uint64(), 'wallClockMs');
+          break;
+        case 3:
+          m.series.push(SavedSeries.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UsageState;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UsageState.read(r, r.len);
+  },
+};
+
+export interface SavedSeries {
+  readonly kind: string;
+  readonly id: string;
+  readonly serviceId: string;
+  readonly slot: number;
+  readonly columns: readonly string[];
+  readonly rings: readonly SavedRing[];
+}
+export const SavedSeries: MessageCodec<SavedSeries> = {
+  typeName: 'tessera.v1.SavedSeries',
+  fields: [
+    { name: 'kind', number: 1, type: 'string', shape: 'one' },
+    { name: 'id', number: 2, type: 'string', shape: 'one' },
+    { name: 'serviceId', number: 3, type: 'string', shape: 'one' },
+    { name: 'slot', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'columns', number: 5, type: 'string', shape: 'list' },
+    { name: 'rings', number: 6, type: 'object', shape: 'list', message: (): MessageCodec<never> => SavedRing as MessageCodec<never> },
+  ],
+  create(init) {
+    return { kind: '', id: '', serviceId: '', slot: 0, columns: [], rings: [], ...init };
+  },
+  write(m, w) {
+    if (m.kind !== '') w.uint32(10).string(m.kind);
+    if (m.id !== '') w.uint32(18).string(m.id);
+    if (m.serviceId !== '') w.uint32(26).string(m.serviceId);
+    if (m.slot !== 0) w.uint32(32).uint32(m.slot);
+    for (const v of m.columns) w.uint32(42).string(v);
+    for (const v of m.rings) SavedRing.write(v, w.uint32(50).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SavedSeries.write, m);
+  },
+  read(r, end) {
+    const m = SavedSeries.create() as Mutable<SavedSeries>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.kind = r.string();
+          break;
+        case 2:
+          m.id = r.string();
+          break;
+        case 3:
+          m.serviceId = r.string();
+          break;
+        case 4:
+          m.slot = r.uint32();
+          break;
+        case 5:
+          m.columns.push(r.string());
+          break;
+        case 6:
+          m.rings.push(SavedRing.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SavedSeries;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SavedSeries.read(r, r.len);
+  },
+};
+
+export interface SavedRing {
+  readonly stepMs: number;
+  readonly firstStep: number;
+  readonly rows: Uint8Array;
+}
+export const SavedRing: MessageCodec<SavedRing> = {
+  typeName: 'tessera.v1.SavedRing',
+  fields: [
+    { name: 'stepMs', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'firstStep', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'rows', number: 3, type: 'bytes', shape: 'one' },
+  ],
+  create(init) {
+    return { stepMs: 0, firstStep: 0, rows: empty, ...init };
+  },
+  write(m, w) {
+    if (m.stepMs !== 0) w.uint32(8).uint32(m.stepMs);
+    if (m.firstStep !== 0) w.uint32(16).uint64(safe(m.firstStep, 'firstStep'));
+    if (m.rows.length > 0) w.uint32(26).bytes(m.rows);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SavedRing.write, m);
+  },
+  read(r, end) {
+    const m = SavedRing.create() as Mutable<SavedRing>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.stepMs = r.uint32();
+          break;
+        case 2:
+          m.firstStep = toSafe(r.uint64(), 'firstStep');
+          break;
+        case 3:
+          m.rows = r.bytes();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SavedRing;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SavedRing.read(r, r.len);
+  },
+};
+
 export const AuthenticationService = {
   acceptInvitation: method('/tessera.v1.Authentication/AcceptInvitation', false, false, AcceptInvitationRequest, DeviceCredential),
   renewCredential: method('/tessera.v1.Authentication/RenewCredential', false, false, RenewCredentialRequest, DeviceCredential),
@@ -33861,6 +34710,7 @@ export const ControlService = {
   listTasks: method('/tessera.v1.Control/ListTasks', false, false, ListTasksRequest, ListTasksResponse),
   getTask: method('/tessera.v1.Control/GetTask', false, false, GetTaskRequest, GetTaskResponse),
   getTaskStats: method('/tessera.v1.Control/GetTaskStats', false, false, GetTaskStatsRequest, GetTaskStatsResponse),
+  getUsageHistory: method('/tessera.v1.Control/GetUsageHistory', false, false, GetUsageHistoryRequest, GetUsageHistoryResponse),
   simulate: method('/tessera.v1.Control/Simulate', false, false, SimulateRequest, SimulateResponse),
   planChanges: method('/tessera.v1.Control/PlanChanges', false, false, PlanChangesRequest, PlanChangesResponse),
   applyPlan: method('/tessera.v1.Control/ApplyPlan', false, false, ApplyPlanRequest, ApplyPlanResponse),
