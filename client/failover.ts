@@ -16,7 +16,7 @@ export interface Attempt {
 
 /** Methods that change nothing. A test compares them with the managers' table. */
 export const isRead = (path: string): boolean =>
-  /\/(?:(?:Get|List)[A-Z]\w*|Watch|ServiceLogs|PlanChanges|WhoAmI|CanI)$/.test(path);
+  /\/(?:(?:Get|List)[A-Z]\w*|Watch\w*|ServiceLogs|PlanChanges|WhoAmI|CanI)$/.test(path);
 
 /** The manager has said that it did nothing. */
 const isRefusal = ({ code, details }: ClusterError): boolean =>

@@ -17,10 +17,12 @@ const folders = [
   'agent',
   'cli',
   'daemon',
+  'web',
 ];
 
 const checks: Readonly<Record<string, readonly string[]>> = {
   types: [tool('tsc'), '--noEmit'],
+  web: [tool('tsc'), '--noEmit', '--project', 'web'],
   lint: [
     tool('oxlint'),
     '--type-aware',

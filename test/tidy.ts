@@ -38,6 +38,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   gateway: ['lib', 'proto'],
   agent: ['lib', 'archive', 'proto', 'spec'],
   cli: ['lib', 'archive', 'proto', 'spec', 'client'],
+  web: ['lib', 'proto', 'spec', 'client'],
   daemon: ['lib', 'proto', 'raft', 'scheduler', 'manager', 'gateway', 'agent'],
 };
 
@@ -55,7 +56,7 @@ const adapterEntryPoints = [
   /^#manager\/(?:ca\/[a-z-]+|store\/stored-versions)$/,
 ];
 
-const sources = files.filter((file) => file.endsWith('.ts') && !file.startsWith('proto/gen/'));
+const sources = files.filter((file) => /\.tsx?$/.test(file) && !file.startsWith('proto/gen/'));
 const moduleOf = (file: string): string => file.split('/')[0] ?? '';
 const isAdapter = (file: string): boolean => file.endsWith('-io.ts');
 
@@ -210,6 +211,7 @@ test('only *-io.ts files use node: modules and gRPC', (t) => {
     'agent',
     'spec',
     'client',
+    'web',
   ]);
   const wrong = inModules.filter(
     ({ file, target }) =>
@@ -264,7 +266,7 @@ test('every index.ts begins with a comment that describes the module', (t) => {
 
 test('file names are in kebab case', (t) => {
   for (const file of sources)
-    t.regex(file, /^(?:[a-z0-9_.-]+\/)*[a-z0-9][a-z0-9.-]*\.ts$/, `${file} is not in kebab case`);
+    t.regex(file, /^(?:[a-z0-9_.-]+\/)*[a-z0-9][a-z0-9.-]*\.tsx?$/, `${file} is not in kebab case`);
 });
 
 test('every documentation page has one title and no broken links', (t) => {
@@ -281,7 +283,7 @@ test('every documentation page has one title and no broken links', (t) => {
 
 test('source files named in the documentation exist', (t) => {
   const path =
-    /`((?:lib|proto|raft|archive|scheduler|spec|client|manager|gateway|agent|cli|daemon|scripts|test)\/[\w./-]+\.(?:ts|proto|sh))`/g;
+    /`((?:lib|proto|raft|archive|scheduler|spec|client|manager|gateway|agent|cli|daemon|web|scripts|test)\/[\w./-]+\.(?:tsx?|proto|sh))`/g;
   for (const file of files.filter((one) => one.startsWith('docs/')))
     for (const [, named = ''] of read(file).matchAll(path))
       t.true(existsSync(join(project, named)), `${file} names ${named}, which does not exist`);

@@ -45,6 +45,7 @@ import { usageHandlers } from './services/usage.ts';
 import { upgradeHandlers } from './nodes/upgrade-node.ts';
 import { volumeDataHandlers } from './volumes/volume-data.ts';
 import { volumeHandlers } from './volumes/volumes.ts';
+import { summaryHandlers } from './watch-summary.ts';
 import { watchHandlers } from './watch.ts';
 
 /** Each makes the handlers of some methods. Those of unary writes, and those that roles below admin may call, are made for each call: they must be cheap, and keep no state. */
@@ -78,6 +79,7 @@ const groups = [
   simulateHandlers,
   planHandlers,
   watchHandlers,
+  summaryHandlers,
   logHandlers,
   execHandlers,
   imageHandlers,

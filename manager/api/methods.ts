@@ -45,6 +45,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   rebalance: write('cluster', 'rebalance', 'admin'),
   simulate: read('cluster', 'simulate', 'viewer', clusterWide),
   watch: read('cluster', 'watch', 'viewer'),
+  watchSummary: read('cluster', 'summary', 'viewer'),
   listAuditRecords: read('audit', 'list', 'admin'),
   getJoinTokens: read('join-token', 'inspect', 'admin', sensitive),
   rotateJoinToken: write('join-token', 'rotate', 'admin'),

@@ -116,17 +116,22 @@ async function* messagesOf(
     else yield* messages.commit(commit);
 }
 
+/** LIMIT_EXCEEDED. The caller lowers the count when its watch ends. */
+export function countWatch(open: { count: number }): void {
+  if (open.count >= watchesMax)
+    throw new ClusterError(
+      'LIMIT_EXCEEDED',
+      `${watchesMax} watches are already open: close some, or try again later`,
+    );
+  open.count++;
+}
+
 /** Streams the current objects or the missed events, then every commit, in order and without gaps. */
 export function watchHandlers(options: ControlOptions): Pick<ControlHandlers, 'watch'> {
   const { store, clock, managerStatus, openWatches = { count: 0 } } = options;
   return {
     async *watch(request: WatchRequest, { signal }) {
-      if (openWatches.count >= watchesMax)
-        throw new ClusterError(
-          'LIMIT_EXCEEDED',
-          `${watchesMax} watches are already open: close some, or try again later`,
-        );
-      openWatches.count++;
+      countWatch(openWatches);
       const queue = new Channel<Commit>(watchQueueMax);
       let watch: Started | undefined;
       let bookmarks: Bookmarks | undefined;

@@ -12681,6 +12681,437 @@ export const OpenExecResponse: MessageCodec<OpenExecResponse> = {
   },
 };
 
+export interface WatchSummaryRequest {
+}
+export const WatchSummaryRequest: MessageCodec<WatchSummaryRequest> = {
+  typeName: 'tessera.v1.WatchSummaryRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WatchSummaryRequest.write, m);
+  },
+  read(r, end) {
+    const m = WatchSummaryRequest.create() as Mutable<WatchSummaryRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WatchSummaryRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WatchSummaryRequest.read(r, r.len);
+  },
+};
+
+export interface SummaryUpdate {
+  readonly hasMore: boolean;
+  readonly atMs: number;
+  readonly nodes: readonly Node[];
+  readonly services: readonly Service[];
+  readonly stacks: readonly Stack[];
+  readonly networks: readonly Network[];
+  readonly secrets: readonly Secret[];
+  readonly configs: readonly Config[];
+  readonly volumes: readonly Volume[];
+  readonly serviceSummaries: readonly ServiceSummary[];
+  readonly nodeSummaries: readonly NodeSummary[];
+  readonly removedIds: readonly string[];
+}
+export const SummaryUpdate: MessageCodec<SummaryUpdate> = {
+  typeName: 'tessera.v1.SummaryUpdate',
+  fields: [
+    { name: 'hasMore', number: 1, type: 'bool', shape: 'one' },
+    { name: 'atMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'nodes', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => Node as MessageCodec<never> },
+    { name: 'services', number: 4, type: 'object', shape: 'list', message: (): MessageCodec<never> => Service as MessageCodec<never> },
+    { name: 'stacks', number: 5, type: 'object', shape: 'list', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
+    { name: 'networks', number: 6, type: 'object', shape: 'list', message: (): MessageCodec<never> => Network as MessageCodec<never> },
+    { name: 'secrets', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => Secret as MessageCodec<never> },
+    { name: 'configs', number: 8, type: 'object', shape: 'list', message: (): MessageCodec<never> => Config as MessageCodec<never> },
+    { name: 'volumes', number: 9, type: 'object', shape: 'list', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+    { name: 'serviceSummaries', number: 10, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceSummary as MessageCodec<never> },
+    { name: 'nodeSummaries', number: 11, type: 'object', shape: 'list', message: (): MessageCodec<never> => NodeSummary as MessageCodec<never> },
+    { name: 'removedIds', number: 12, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { hasMore: false, atMs: 0, nodes: [], services: [], stacks: [], networks: [], secrets: [], configs: [], volumes: [], serviceSummaries: [], nodeSummaries: [], removedIds: [], ...init };
+  },
+  write(m, w) {
+    if (m.hasMore !== false) w.uint32(8).bool(m.hasMore);
+    if (m.atMs !== 0) w.uint32(16).uint64(safe(m.atMs, 'atMs'));
+    for (const v of m.nodes) Node.write(v, w.uint32(26).fork()).ldelim();
+    for (const v of m.services) Service.write(v, w.uint32(34).fork()).ldelim();
+    for (const v of m.stacks) Stack.write(v, w.uint32(42).fork()).ldelim();
+    for (const v of m.networks) Network.write(v, w.uint32(50).fork()).ldelim();
+    for (const v of m.secrets) Secret.write(v, w.uint32(58).fork()).ldelim();
+    for (const v of m.configs) Config.write(v, w.uint32(66).fork()).ldelim();
+    for (const v of m.volumes) Volume.write(v, w.uint32(74).fork()).ldelim();
+    for (const v of m.serviceSummaries) ServiceSummary.write(v, w.uint32(82).fork()).ldelim();
+    for (const v of m.nodeSummaries) NodeSummary.write(v, w.uint32(90).fork()).ldelim();
+    for (const v of m.removedIds) w.uint32(98).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SummaryUpdate.write, m);
+  },
+  read(r, end) {
+    const m = SummaryUpdate.create() as Mutable<SummaryUpdate>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.hasMore = r.bool();
+          break;
+        case 2:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 3:
+          m.nodes.push(Node.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.services.push(Service.read(r, r.uint32() + r.pos));
+          break;
+        case 5:
+          m.stacks.push(Stack.read(r, r.uint32() + r.pos));
+          break;
+        case 6:
+          m.networks.push(Network.read(r, r.uint32() + r.pos));
+          break;
+        case 7:
+          m.secrets.push(Secret.read(r, r.uint32() + r.pos));
+          break;
+        case 8:
+          m.configs.push(Config.read(r, r.uint32() + r.pos));
+          break;
+        case 9:
+          m.volumes.push(Volume.read(r, r.uint32() + r.pos));
+          break;
+        case 10:
+          m.serviceSummaries.push(ServiceSummary.read(r, r.uint32() + r.pos));
+          break;
+        case 11:
+          m.nodeSummaries.push(NodeSummary.read(r, r.uint32() + r.pos));
+          break;
+        case 12:
+          m.removedIds.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SummaryUpdate;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SummaryUpdate.read(r, r.len);
+  },
+};
+
+export interface ServiceSummary {
+  readonly id: string;
+  readonly running: number;
+  readonly desired: number;
+  readonly completed: number;
+  readonly pending: number;
+  readonly pendingTask?: Task | undefined;
+  readonly outdated: number;
+  readonly failed: number;
+  readonly failedTask?: Task | undefined;
+}
+export const ServiceSummary: MessageCodec<ServiceSummary> = {
+  typeName: 'tessera.v1.ServiceSummary',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'running', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'desired', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'completed', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'pending', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'pendingTask', number: 6, type: 'object', shape: 'one', message: (): MessageCodec<never> => Task as MessageCodec<never> },
+    { name: 'outdated', number: 7, type: 'uint32', shape: 'one' },
+    { name: 'failed', number: 8, type: 'uint32', shape: 'one' },
+    { name: 'failedTask', number: 9, type: 'object', shape: 'one', message: (): MessageCodec<never> => Task as MessageCodec<never> },
+  ],
+  create(init) {
+    return { id: '', running: 0, desired: 0, completed: 0, pending: 0, outdated: 0, failed: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.running !== 0) w.uint32(16).uint32(m.running);
+    if (m.desired !== 0) w.uint32(24).uint32(m.desired);
+    if (m.completed !== 0) w.uint32(32).uint32(m.completed);
+    if (m.pending !== 0) w.uint32(40).uint32(m.pending);
+    if (m.pendingTask !== undefined) Task.write(m.pendingTask, w.uint32(50).fork()).ldelim();
+    if (m.outdated !== 0) w.uint32(56).uint32(m.outdated);
+    if (m.failed !== 0) w.uint32(64).uint32(m.failed);
+    if (m.failedTask !== undefined) Task.write(m.failedTask, w.uint32(74).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ServiceSummary.write, m);
+  },
+  read(r, end) {
+    const m = ServiceSummary.create() as Mutable<ServiceSummary>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.running = r.uint32();
+          break;
+        case 3:
+          m.desired = r.uint32();
+          break;
+        case 4:
+          m.completed = r.uint32();
+          break;
+        case 5:
+          m.pending = r.uint32();
+          break;
+        case 6:
+          m.pendingTask = Task.read(r, r.uint32() + r.pos);
+          break;
+        case 7:
+          m.outdated = r.uint32();
+          break;
+        case 8:
+          m.failed = r.uint32();
+          break;
+        case 9:
+          m.failedTask = Task.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ServiceSummary;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ServiceSummary.read(r, r.len);
+  },
+};
+
+export interface NodeSummary {
+  readonly id: string;
+  readonly tasks: number;
+  readonly running: number;
+  readonly reservedCpuNano: number;
+  readonly reservedMemoryBytes: number;
+}
+export const NodeSummary: MessageCodec<NodeSummary> = {
+  typeName: 'tessera.v1.NodeSummary',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'tasks', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'running', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'reservedCpuNano', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'reservedMemoryBytes', number: 5, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', tasks: 0, running: 0, reservedCpuNano: 0, reservedMemoryBytes: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.tasks !== 0) w.uint32(16).uint32(m.tasks);
+    if (m.running !== 0) w.uint32(24).uint32(m.running);
+    if (m.reservedCpuNano !== 0) w.uint32(32).uint64(safe(m.reservedCpuNano, 'reservedCpuNano'));
+    if (m.reservedMemoryBytes !== 0) w.uint32(40).uint64(safe(m.reservedMemoryBytes, 'reservedMemoryBytes'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(NodeSummary.write, m);
+  },
+  read(r, end) {
+    const m = NodeSummary.create() as Mutable<NodeSummary>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.tasks = r.uint32();
+          break;
+        case 3:
+          m.running = r.uint32();
+          break;
+        case 4:
+          m.reservedCpuNano = toSafe(r.uint64(), 'reservedCpuNano');
+          break;
+        case 5:
+          m.reservedMemoryBytes = toSafe(r.uint64(), 'reservedMemoryBytes');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as NodeSummary;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return NodeSummary.read(r, r.len);
+  },
+};
+
+export interface SocketFrame {
+  readonly id: number;
+  readonly proof: string;
+  readonly method: string;
+  readonly messages: readonly Uint8Array[];
+  readonly isEnd: boolean;
+  readonly error?: SocketError | undefined;
+  readonly isCancelled: boolean;
+  readonly takenBytes: number;
+}
+export const SocketFrame: MessageCodec<SocketFrame> = {
+  typeName: 'tessera.v1.SocketFrame',
+  fields: [
+    { name: 'id', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'proof', number: 2, type: 'string', shape: 'one' },
+    { name: 'method', number: 3, type: 'string', shape: 'one' },
+    { name: 'messages', number: 4, type: 'bytes', shape: 'list' },
+    { name: 'isEnd', number: 5, type: 'bool', shape: 'one' },
+    { name: 'error', number: 6, type: 'object', shape: 'one', message: (): MessageCodec<never> => SocketError as MessageCodec<never> },
+    { name: 'isCancelled', number: 7, type: 'bool', shape: 'one' },
+    { name: 'takenBytes', number: 8, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { id: 0, proof: '', method: '', messages: [], isEnd: false, isCancelled: false, takenBytes: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== 0) w.uint32(8).uint32(m.id);
+    if (m.proof !== '') w.uint32(18).string(m.proof);
+    if (m.method !== '') w.uint32(26).string(m.method);
+    for (const v of m.messages) w.uint32(34).bytes(v);
+    if (m.isEnd !== false) w.uint32(40).bool(m.isEnd);
+    if (m.error !== undefined) SocketError.write(m.error, w.uint32(50).fork()).ldelim();
+    if (m.isCancelled !== false) w.uint32(56).bool(m.isCancelled);
+    if (m.takenBytes !== 0) w.uint32(64).uint32(m.takenBytes);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SocketFrame.write, m);
+  },
+  read(r, end) {
+    const m = SocketFrame.create() as Mutable<SocketFrame>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.uint32();
+          break;
+        case 2:
+          m.proof = r.string();
+          break;
+        case 3:
+          m.method = r.string();
+          break;
+        case 4:
+          m.messages.push(r.bytes());
+          break;
+        case 5:
+          m.isEnd = r.bool();
+          break;
+        case 6:
+          m.error = SocketError.read(r, r.uint32() + r.pos);
+          break;
+        case 7:
+          m.isCancelled = r.bool();
+          break;
+        case 8:
+          m.takenBytes = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SocketFrame;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SocketFrame.read(r, r.len);
+  },
+};
+
+export interface SocketError {
+  readonly code: string;
+  readonly message: string;
+  readonly details: Readonly<Record<string, string>>;
+}
+export const SocketError: MessageCodec<SocketError> = {
+  typeName: 'tessera.v1.SocketError',
+  fields: [
+    { name: 'code', number: 1, type: 'string', shape: 'one' },
+    { name: 'message', number: 2, type: 'string', shape: 'one' },
+    { name: 'details', number: 3, type: 'string', shape: 'map' },
+  ],
+  create(init) {
+    return { code: '', message: '', details: {}, ...init };
+  },
+  write(m, w) {
+    if (m.code !== '') w.uint32(10).string(m.code);
+    if (m.message !== '') w.uint32(18).string(m.message);
+    for (const [k, v] of Object.entries(m.details)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SocketError.write, m);
+  },
+  read(r, end) {
+    const m = SocketError.create() as Mutable<SocketError>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.code = r.string();
+          break;
+        case 2:
+          m.message = r.string();
+          break;
+        case 3:
+          readMapEntry(r, m.details, '', () => r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SocketError;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SocketError.read(r, r.len);
+  },
+};
+
 export interface ProxyDemand {
   readonly services: readonly ServiceRequests[];
   readonly isUnknown: boolean;
@@ -34717,6 +35148,7 @@ export const ControlService = {
   rebalance: method('/tessera.v1.Control/Rebalance', false, false, RebalanceRequest, RebalanceResponse),
   explainPlacement: method('/tessera.v1.Control/ExplainPlacement', false, false, ExplainPlacementRequest, ExplainPlacementResponse),
   watch: method('/tessera.v1.Control/Watch', false, true, WatchRequest, WatchResponse),
+  watchSummary: method('/tessera.v1.Control/WatchSummary', false, true, WatchSummaryRequest, SummaryUpdate),
   serviceLogs: method('/tessera.v1.Control/ServiceLogs', false, true, ServiceLogsRequest, LogChunk),
   exec: method('/tessera.v1.Control/Exec', true, true, ExecInput, ExecOutput),
   openExec: method('/tessera.v1.Control/OpenExec', false, false, OpenExecRequest, OpenExecResponse),

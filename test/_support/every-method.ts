@@ -93,6 +93,7 @@ export function everyMethod(
     getVolume: ['viewer', { ref: volume }],
     listImages: ['viewer', {}],
     watch: ['viewer', { isDetailed: true, fromVersion: 1 }],
+    watchSummary: ['viewer', {}],
     simulate: ['viewer*', {}],
     serviceLogs: ['operator', { ref: service }],
     pauseUpdate: ['operator', { ref: service }],
@@ -210,6 +211,7 @@ export async function outcomeOf(
       : [answer as object]) {
       sent += Buffer.from(response.encode(one)).toString('latin1');
       if ('events' in one && (one.events as unknown[]).length === 0) break;
+      if ('serviceSummaries' in one) break;
     }
     return { sent, error: undefined };
   } catch (error) {

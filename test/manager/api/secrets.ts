@@ -125,6 +125,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   applyPlan: { sealed: Buffer.from(secret) },
   rebalance: { isPlanOnly: true },
   watch: {},
+  watchSummary: {},
   serviceLogs: { ref: 'web', options: LogOptions.create() },
   getCluster: {},
   updateCluster: { spec: ClusterSpec.create() },
