@@ -1,0 +1,51 @@
+import { ClusterError } from '#lib';
+import { Role } from '#proto';
+import type { RecordedEvent } from '#proto';
+import { stackLabel } from '#scheduler';
+import { eventTypes } from '#spec/events/describe';
+import { readEventPage } from '../history/index.ts';
+import type { ReadTransaction } from '../store/types.ts';
+import type { ControlHandlers, ControlOptions } from './options.ts';
+import type { Scope } from './roles/scope.ts';
+
+/** The attributes of a task's events that can quote its output, or name another service. */
+const messageNames: ReadonlySet<string> = new Set(['error', 'output']);
+
+/** The rules of a watch, for an object that may be gone. `tx` is not filtered. */
+function shownEvent(
+  tx: ReadTransaction,
+  scope: Scope,
+  event: RecordedEvent,
+): RecordedEvent | undefined {
+  if (event.type === 'node') return event;
+  // The past of a service moves with it to another stack, like its revisions.
+  const spec = tx.get('service', event.serviceId)?.spec;
+  const stack = spec === undefined ? event.stack : (spec.labels[stackLabel] ?? '');
+  if (!scope.includes(stack)) return undefined;
+  if (event.type !== 'task') return { ...event, stack };
+  // Until a node has the task, its error says why it cannot be scheduled.
+  const role = event.nodeId === '' ? Role.OPERATOR : scope.roleIn(stack);
+  const attributes = Object.entries(event.attributes).map(([name, text]): [string, string] => [
+    name,
+    messageNames.has(name) ? scope.shownMessage(tx, role, text) : text,
+  ]);
+  return { ...event, stack, attributes: Object.fromEntries(attributes) };
+}
+
+export function eventHandlers(options: ControlOptions): Pick<ControlHandlers, 'listEvents'> {
+  const { store, history, scope } = options;
+  return {
+    async listEvents(request, { signal }) {
+      if (history === undefined)
+        throw new ClusterError('FAILED_PRECONDITION', 'this manager keeps no past events');
+      if (request.types.some((type) => !eventTypes.some((one) => one === type)))
+        throw new ClusterError('INVALID_ARGUMENT', `types: use ${eventTypes.join(', ')}`);
+      await store.readBarrier(signal);
+      const snapshot = store.readSnapshot();
+      const tx = snapshot.unscoped ?? snapshot;
+      return readEventPage(await history.journal(), request, (event) =>
+        scope === undefined ? event : shownEvent(tx, scope, event),
+      );
+    },
+  };
+}
