@@ -5,6 +5,7 @@ import type {
   CertificateAuthorityService,
   ControlService,
   Handlers,
+  HistoryService,
   ManagerReport,
   RaftMembershipService,
 } from '#proto';
@@ -21,6 +22,7 @@ import type { Dispatcher, DispatcherHandlers } from './dispatcher/index.ts';
 import { clusterStatus } from './replication/cluster-status.ts';
 import { managerReport } from './replication/manager-report.ts';
 import type { DiskUsage } from './replication/manager-report.ts';
+import type { History } from './history/index.ts';
 import { BlobFinder } from './images/index.ts';
 import type { ReportedImages } from './images/index.ts';
 import type { MembershipClient } from './replication/join-group.ts';
@@ -37,6 +39,7 @@ export interface ManagerHandlers {
   readonly control: Handlers<typeof ControlService>;
   readonly authentication: Handlers<typeof AuthenticationService>;
   readonly audit: Handlers<typeof AuditService>;
+  readonly history: Handlers<typeof HistoryService> | undefined;
   readonly dispatcher: DispatcherHandlers;
   readonly certificates: Handlers<typeof CertificateAuthorityService>;
   readonly raftTransport: RaftReceiver;
@@ -53,6 +56,7 @@ export interface ManagerHandlersOptions extends Basics {
   readonly diskUsage?: (() => Promise<DiskUsage>) | undefined;
   readonly store: Store;
   readonly audit: AuditLog;
+  readonly history: History | undefined;
   readonly signer: CertificateSigner;
   readonly storeName?: string;
   readonly dispatcher: Dispatcher;
@@ -113,6 +117,7 @@ export function managerHandlers(options: ManagerHandlersOptions): ManagerHandler
       makeToken: (_role, rootCa) => makeJoinToken(rootCa.digest, random),
     }),
     audit: auditServiceHandlers(options.audit),
+    history: options.history?.handlers,
     dispatcher: dispatcherHandlers({
       ...options,
       blobs,

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { hasCode } from '#lib';
 import type { ClusterError } from '#lib';
-import { GetManagerReportRequest, RaftJoinRequest } from '#proto';
+import { GetManagerReportRequest, HistoryService, RaftJoinRequest } from '#proto';
 import { RaftLeaveRequest, RaftMembershipService } from '#proto';
 import { packBackup } from '#proto/backup-io';
 import { callUnary } from '#proto/rpc';
@@ -11,6 +11,7 @@ import type { grpc } from '#proto/rpc';
 import { isRaftError } from 'raft-ts';
 import { nodeDisk } from 'raft-ts/node';
 import { certificateSigner } from './ca/certificates-io.ts';
+import type { HistoryPeer } from './history/index.ts';
 import { CertificateLoop } from './ingress/certificates/certificate-loop.ts';
 import { systemPort } from './ingress/certificates/system-io.ts';
 import type { MembershipClient } from './replication/join-group.ts';
@@ -27,10 +28,12 @@ import { storeVersion } from './store/stored-versions.ts';
 /** Longer than the leader needs to dial back and to finish the previous membership change. */
 const joinDeadlineMs = 20_000;
 const leaveDeadlineMs = 15_000;
+const historyDeadlineMs = 5_000;
 
 type FromMachine =
   | 'disk'
   | 'diskUsage'
+  | 'historyPorts'
   | 'transport'
   | 'client'
   | 'signer'
@@ -82,6 +85,17 @@ function membershipClient(channelFor: (address: string) => grpc.Client): Members
   };
 }
 
+function historyPeer(channel: () => grpc.Client, signal: AbortSignal): HistoryPeer {
+  const { getEventSegment, listTaskOutputs, getTaskOutput, putTaskOutput } = HistoryService;
+  const limits = { deadlineMs: historyDeadlineMs, signal };
+  return {
+    getEventSegment: (request) => callUnary(channel(), getEventSegment, request, limits),
+    listTaskOutputs: (request) => callUnary(channel(), listTaskOutputs, request, limits),
+    getTaskOutput: (request) => callUnary(channel(), getTaskOutput, request, limits),
+    putTaskOutput: (request) => callUnary(channel(), putTaskOutput, request, limits),
+  };
+}
+
 const allLoops: ManagerOptions['loops'] = (dependencies) => ({
   ...orchestrationLoops(dependencies),
   certificates: () => new CertificateLoop({ ...dependencies, port: systemPort }),
@@ -104,6 +118,10 @@ export function nodeManager(options: NodeManagerOptions): Manager {
   return new Manager({
     ...options,
     disk: (name) => nodeDisk(join(directory, name)),
+    historyPorts: {
+      disk: nodeDisk(join(directory, 'history')),
+      peer: (address, signal) => historyPeer(() => channelFor(address), signal),
+    },
     transport: (addressOf) => new NodeRaftTransport({ ...options, addressOf }),
     client: membershipClient(channelFor),
     diskUsage: () => diskUsage(join(directory, 'raft')),

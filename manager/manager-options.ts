@@ -4,6 +4,7 @@ import type { Cluster, Node } from '#proto';
 import type { Disk, LogCipher, MemberId, RaftNodeOptions, Transport } from 'raft-ts';
 import type { CertificateSigner } from './ca/index.ts';
 import type { PackBackup } from './api/index.ts';
+import type { HistoryPeer } from './history/index.ts';
 import type { MembershipClient } from './replication/join-group.ts';
 import type { LoopDependencies, LoopFactories } from './loops/leader-loops.ts';
 import type { DiskUsage, GatewayStatus } from './replication/manager-report.ts';
@@ -38,6 +39,11 @@ export interface ManagerOptions extends Omit<LoopDependencies, 'store'> {
   readonly peers: readonly string[];
   /** Returns a separate directory for each name. */
   readonly disk: (name: 'member' | 'raft') => Disk;
+  /** The directory for past events and outputs, and a client of the manager at host:port. Without it, none are kept. */
+  readonly historyPorts?: {
+    readonly disk: Disk;
+    readonly peer: (address: string, signal: AbortSignal) => HistoryPeer;
+  };
   readonly diskUsage?: () => Promise<DiskUsage>;
   readonly gatewayStatus?: (() => GatewayStatus) | undefined;
   readonly transport: (addressOf: (id: MemberId) => MemberAddress | undefined) => ManagerTransport;

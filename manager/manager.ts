@@ -6,6 +6,7 @@ import { ImageCopier, ImagePruner, ReportedImages } from './images/index.ts';
 import type { MemberId } from 'raft-ts';
 import { credentialReaper } from './auth/credential-reaper.ts';
 import { AuditLog } from './audit/index.ts';
+import { History, OutputCollector } from './history/index.ts';
 import { loginRefresher } from './auth/oidc/login-refresher.ts';
 import { RootRotator } from './ca/root-rotator.ts';
 import { joinGroup } from './replication/join-group.ts';
@@ -51,6 +52,7 @@ const bootstrapPollMs: Ms = 10;
 export class Manager {
   readonly store: Store;
   readonly audit: AuditLog;
+  readonly history: History | undefined;
   readonly handlers: ManagerHandlers;
   readonly #options: ManagerOptions;
   readonly #clusterStore: ClusterStore;
@@ -91,6 +93,7 @@ export class Manager {
     this.store = this.#clusterStore;
     this.#replicator.attach(this.#clusterStore);
     this.audit = new AuditLog({ ...options, log, store: this.store });
+    this.history = this.#makeHistory();
     this.#membership = new Membership({
       ...options,
       log,
@@ -122,6 +125,7 @@ export class Manager {
       storeVersion: this.#storeVersion,
       store: this.store,
       audit: this.audit,
+      history: this.history,
       dispatcher: this.#dispatcher,
       work,
       images,
@@ -133,9 +137,10 @@ export class Manager {
     });
   }
 
-  /** Re-encrypts the log with the cipher's current key; older keys are no longer needed when it resolves. */
+  /** Re-encrypts the log and the history with the cipher's current key; older keys are no longer needed when it resolves. */
   async rekey(): Promise<void> {
     await this.#replicator.rekey?.();
+    await this.history?.rekey();
   }
 
   status(): ReplicationStatus {
@@ -214,8 +219,12 @@ export class Manager {
     const { log, nodeId, address, first } = this.#options;
     const record = await this.#forcing.forceLog(await this.#memberRecord());
     const { signal } = this.#stopping;
+    if (this.history !== undefined) await this.history.start();
     signal.throwIfAborted();
-    followLeader(this.#replicator, (leader) => this.#options.onLeader?.(leader));
+    followLeader(this.#replicator, (leader) => {
+      this.history?.catchUpSoon();
+      this.#options.onLeader?.(leader);
+    });
     await this.#replicator.start({
       raftId: record.raftId,
       self: { nodeId, address },
@@ -249,9 +258,24 @@ export class Manager {
     await this.#replicator.stop();
     await this.#leadership.stop();
     await this.#announcing;
+    if (this.history !== undefined) await this.history.stop();
     this.#following?.cancel();
     this.#clusterStore.close();
     this.#transport.close();
+  }
+
+  #makeHistory(): History | undefined {
+    const { historyPorts: ports, nodeId } = this.#options;
+    if (ports === undefined) return undefined;
+    return new History({
+      ...this.#options,
+      store: this.store,
+      disk: ports.disk,
+      peers: (signal) =>
+        this.status()
+          .members.filter((member) => member.nodeId !== nodeId)
+          .map(({ address }) => ports.peer(address, signal)),
+    });
   }
 
   #loops(
@@ -266,6 +290,7 @@ export class Manager {
       address: () => relayAddress(this.store, nodeId) ?? address,
       random: random.fork('volume streams'),
     });
+    const { history } = this;
     return {
       roles: () =>
         new RoleManager({
@@ -290,6 +315,7 @@ export class Manager {
       ...this.#options.loops(dependencies),
       dispatcher: () => this.#dispatcher,
       canaries: () => new CanaryWatcher({ ...dependencies, work }),
+      ...(history && { outputs: () => new OutputCollector({ ...dependencies, work, history }) }),
       images: () => new ImagePruner({ ...dependencies, work, reportedImages }),
       imageCopies: () => new ImageCopier({ ...dependencies, work, reportedImages }),
       volumes: () => new VolumeMover({ ...dependencies, transfers }),

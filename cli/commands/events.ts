@@ -1,7 +1,7 @@
 import type { CommandModule } from '../command.ts';
 import { listNodes } from '#client/lists';
-import { eventTypes } from '#client/events/describe';
-import type { ClusterEvent } from '#client/events/describe';
+import { eventTypes } from '#spec/events/describe';
+import type { ClusterEvent } from '#spec/events/describe';
 import { readEvents } from '#client/events/event-stream';
 import { filtered } from '../flags/filters.ts';
 import type { Matcher } from '../flags/filters.ts';
@@ -79,12 +79,13 @@ export const command: CommandModule = {
       )
       .option(
         '--since <time>',
-        'show events since a timestamp (e.g. 2026-01-31T10:00:00) or relative time (e.g. 10m)',
+        'show events since a timestamp (e.g. 2026-01-31T10:00:00) or relative time (e.g. 10m); they are kept for 7 days',
       )
       .option('--until <time>', 'show events until a timestamp or relative time, like --since');
     addFormatFlag(command, 'text, json');
     addExamples(command, [
       'tsctl events',
+      'tsctl events --since 12h --until 0s',
       'tsctl events --since 10m --filter type=task --filter event=failed',
       "tsctl events --filter service=web --format '{{.Action}} {{.Actor.ID}}'",
     ]);

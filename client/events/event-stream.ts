@@ -1,11 +1,12 @@
 /** Streams events from any manager; continues on another one when it is lost. */
-import { sleep } from '#lib';
+import { hasCode, sleep } from '#lib';
 import { ControlService } from '#proto';
+import { eventsOf } from '#spec/events/describe';
+import type { ClusterEvent } from '#spec/events/describe';
 import type { Connection } from '../connection.ts';
 import { isTransient, reconnectDelayMs, reconnectMax, isTooOld } from '../reconnect.ts';
 import { wholeCommits } from '../progress/whole-commits.ts';
-import { eventsOf } from './describe.ts';
-import type { ClusterEvent } from './describe.ts';
+import { pastEvents } from './past-events.ts';
 import type { WaitContext } from '../reconnect.ts';
 
 /** Later than any commit: only new changes. */
@@ -16,6 +17,25 @@ export interface EventRange {
   readonly sinceMs: number | undefined;
   /** Undefined = until the signal is aborted. */
   readonly untilMs: number | undefined;
+}
+
+const missedText = 'some events were missed while the connection was down';
+
+/** Warns with `missing` if the events cannot be read, as from a leader of an older version. */
+async function* recorded(
+  context: WaitContext,
+  connection: Connection,
+  range: Parameters<typeof pastEvents>[2],
+  warn: (text: string) => void,
+  missing: string,
+): AsyncGenerator<ClusterEvent> {
+  try {
+    yield* pastEvents(context, connection, range, warn);
+  } catch (error) {
+    if (context.signal.aborted) return;
+    if (!hasCode(error, 'UNIMPLEMENTED')) throw error;
+    warn(missing);
+  }
 }
 
 /** `warn` is called for each gap in the stream. */
@@ -33,6 +53,8 @@ export async function* readEvents(
   const signal = AbortSignal.any([context.signal, end.signal]);
   let fromVersion = 0;
   let from = sinceMs;
+  /** The version at which a watch was lost that cannot be resumed. */
+  let missedAfter = 0;
   try {
     for (let tries = 0; !signal.aborted; tries++) {
       try {
@@ -40,8 +62,17 @@ export async function* readEvents(
         const stream = connection.stream(ControlService.watch, request, signal);
         let isFirst = fromVersion === 0;
         for await (const { version, events, atMs, isSnapshot } of wholeCommits(stream)) {
-          if (isFirst && from < context.clock.now() && atMs > from)
-            warn(`events before ${new Date(atMs).toISOString()} are no longer kept`);
+          // A watch has only the recent commits: those after `version`.
+          if (isFirst && (missedAfter > 0 || (from < context.clock.now() && atMs > from))) {
+            const times = { sinceMs: missedAfter > 0 ? 0 : from, untilMs };
+            const range = { ...times, afterVersion: missedAfter, beforeVersion: version + 1 };
+            const missing =
+              missedAfter > 0
+                ? missedText
+                : `events before ${new Date(atMs).toISOString()} are no longer kept`;
+            yield* recorded(context, connection, range, warn, missing);
+          }
+          missedAfter = 0;
           const isCaughtUp = !isFirst && events.length === 0;
           isFirst = false;
           fromVersion = version;
@@ -54,9 +85,15 @@ export async function* readEvents(
       } catch (error) {
         if (signal.aborted) return;
         if (isTooOld(error)) {
-          warn('some events were missed while the connection was down');
+          if (hasCode(error, 'VERSION_COMPACTED')) missedAfter = fromVersion;
+          else warn(missedText);
           [fromVersion, from] = [0, never];
-        } else if (!isTransient(error) || fromVersion === 0 || tries >= reconnectMax) throw error;
+        } else if (
+          !isTransient(error) ||
+          (fromVersion || missedAfter) === 0 ||
+          tries >= reconnectMax
+        )
+          throw error;
       }
       await sleep(context.clock, reconnectDelayMs, signal).catch(() => undefined);
     }

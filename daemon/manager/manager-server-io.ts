@@ -8,6 +8,7 @@ import {
   CertificateAuthorityService,
   ControlService,
   DispatcherService,
+  HistoryService,
   NodeRole,
   RaftMembershipService,
   RaftTransportService,
@@ -203,6 +204,7 @@ export class ManagerServer {
       serve(server, CertificateAuthorityService, authority, served);
       serve(server, RaftMembershipService, membership, served);
       serve(server, AuditService, audit, served);
+      if (handlers.history !== undefined) serve(server, HistoryService, handlers.history, served);
       serve(server, DispatcherService, handlers.dispatcher, served);
       serve(server, RaftTransportService, handlers.raftTransport, served);
     }

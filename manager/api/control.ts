@@ -19,6 +19,7 @@ import { userHandlers } from './access/users.ts';
 import { backupHandlers } from './cluster/backup.ts';
 import { autolockHandlers, clusterHandlers } from './cluster/cluster.ts';
 import { diagnoseHandlers } from './networks/diagnose-networks.ts';
+import { eventHandlers } from './events.ts';
 import { execHandlers } from './services/exec.ts';
 import { explainHandlers } from './placement/explain-placement.ts';
 import { routeCertificateHandlers } from './certificates.ts';
@@ -80,6 +81,7 @@ const groups = [
   planHandlers,
   watchHandlers,
   summaryHandlers,
+  eventHandlers,
   logHandlers,
   execHandlers,
   imageHandlers,
@@ -129,7 +131,7 @@ export function controlHandlers(options: ControlOptions): ControlHandlers {
     const scope = new Scope(subject, methods[method]);
     const confined = confine({ ...own, store: recording ?? own.store }, context.caller);
     const store = scopedStore(confined.store, scope);
-    const given = { ...own, ...confined, store, openWatches: scopedWatches };
+    const given = { ...own, ...confined, store, scope, openWatches: scopedWatches };
     const handler = made(group, given)[method];
     return ControlService[method].responseStream
       ? scopedStream(handler, scope)

@@ -1,5 +1,5 @@
 import { ClusterError } from '#lib';
-import { Role } from '#proto';
+import { EventGap, ListEventsResponse, Role } from '#proto';
 import type { RecordedEvent } from '#proto';
 import { stackLabel } from '#scheduler';
 import { eventTypes } from '#spec/events/describe';
@@ -33,14 +33,16 @@ function shownEvent(
 }
 
 export function eventHandlers(options: ControlOptions): Pick<ControlHandlers, 'listEvents'> {
-  const { store, history, scope } = options;
+  const { store, clock, history, scope } = options;
   return {
     async listEvents(request, { signal }) {
-      if (history === undefined)
-        throw new ClusterError('FAILED_PRECONDITION', 'this manager keeps no past events');
       if (request.types.some((type) => !eventTypes.some((one) => one === type)))
         throw new ClusterError('INVALID_ARGUMENT', `types: use ${eventTypes.join(', ')}`);
       await store.readBarrier(signal);
+      if (history === undefined) {
+        const gaps = [EventGap.create({ toMs: clock.now() })];
+        return ListEventsResponse.create({ gaps });
+      }
       const snapshot = store.readSnapshot();
       const tx = snapshot.unscoped ?? snapshot;
       return readEventPage(await history.journal(), request, (event) =>

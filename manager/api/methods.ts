@@ -46,6 +46,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   simulate: read('cluster', 'simulate', 'viewer', clusterWide),
   watch: read('cluster', 'watch', 'viewer'),
   watchSummary: read('cluster', 'summary', 'viewer'),
+  listEvents: read('event', 'list', 'viewer'),
   listAuditRecords: read('audit', 'list', 'admin'),
   getJoinTokens: read('join-token', 'inspect', 'admin', sensitive),
   rotateJoinToken: write('join-token', 'rotate', 'admin'),

@@ -11,9 +11,11 @@ import type { ImageIndex } from '#scheduler';
 import type { AuditLog } from '../audit/index.ts';
 import type { CertificateSigner } from '../ca/signer.ts';
 import type { Confinement } from '../confinement/index.ts';
+import type { History } from '../history/index.ts';
 import type { BlobFinder, ReportedImages } from '../images/index.ts';
 import type { Store } from '../store/types.ts';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
+import type { Scope } from './roles/scope.ts';
 
 /** The current Raft status of one manager. */
 export interface ManagerReachability {
@@ -37,8 +39,12 @@ export interface ControlOptions {
   readonly store: Store;
   /** Without it, as in dry runs, nothing is recorded. */
   readonly audit?: AuditLog | undefined;
+  /** Past events, and the last output of failed tasks. */
+  readonly history?: History | undefined;
   /** Set, together with a store that checks its writes, for callers who are not admins. */
   readonly confinement?: Confinement;
+  /** Set for callers who are not admins: what they may see of data that is not in the store. */
+  readonly scope?: Scope;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

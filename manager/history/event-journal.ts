@@ -111,7 +111,7 @@ export class EventJournal {
   accepts(version: number, atMs: Ms): boolean {
     const last = this.#entries.at(-1);
     if (last === undefined || version > last.lastVersion) return true;
-    if (atMs <= last.lastMs || this.#entries.some(({ lastMs }) => atMs <= lastMs)) return false;
+    if (this.#entries.findLast(({ lastMs }) => atMs <= lastMs) !== undefined) return false;
     // A new commit with an old version: the state was set back, as by a restore of etcd, and versions are used again.
     this.#drop(({ lastVersion }) => lastVersion >= version);
     return true;
@@ -119,7 +119,8 @@ export class EventJournal {
 
   /** A commit that `accepts` has accepted. */
   append({ afterVersion, version, atMs, events, isCut }: RecordedCommit): void {
-    const entry = this.#entryAfter(afterVersion, atMs);
+    const recorded = this.#entries.at(-1)?.lastVersion ?? 0;
+    const entry = this.#entryAfter(Math.max(afterVersion, recorded), atMs);
     entry.lastVersion = version;
     entry.firstMs = Math.min(entry.firstMs, atMs);
     entry.lastMs = Math.max(entry.lastMs, atMs);

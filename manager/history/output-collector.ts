@@ -73,7 +73,7 @@ export class OutputCollector implements LeaderLoop {
   }
 
   start(): void {
-    const { store, history, log } = this.#options;
+    const { store, log } = this.#options;
     this.#watch = store.watch(
       ({ events }) => {
         for (const { table, kind, object, old } of events)
@@ -82,8 +82,6 @@ export class OutputCollector implements LeaderLoop {
       },
       { name: 'outputs', only: { kind: 'table', table: 'task' } },
     );
-    // Only the leader answers users, so it needs what the others have.
-    history.catchUpSoon();
     this.#running = this.#run().catch((error: unknown) => {
       if (!this.#stopping.signal.aborted) log.error('collecting outputs failed', { err: error });
     });

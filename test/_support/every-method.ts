@@ -92,6 +92,7 @@ export function everyMethod(
     listVolumes: ['viewer', {}],
     getVolume: ['viewer', { ref: volume }],
     listImages: ['viewer', {}],
+    listEvents: ['viewer', {}],
     watch: ['viewer', { isDetailed: true, fromVersion: 1 }],
     watchSummary: ['viewer', {}],
     simulate: ['viewer*', {}],

@@ -98,6 +98,12 @@ export class Scope {
     return this.#shown(tx, { table, object } as Stored) as TableTypes[T] | undefined;
   }
 
+  /** A message about a task, as a caller with `role` in its stack may see it. `tx` is not filtered. */
+  shownMessage(tx: ReadTransaction, role: Role, text: string): string {
+    if (role < Role.OPERATOR) return withoutOutput(text);
+    return this.includes('') ? text : this.#withoutOthers(tx, text);
+  }
+
   /** Whether the caller sees this object of another stack in lists, because it is shared or in use. */
   #isListed(tx: ReadTransaction, table: TableName, object: AnyObject): boolean {
     if (table !== 'network' && table !== 'secret' && table !== 'config' && table !== 'volume')

@@ -40,6 +40,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   canI: {},
   listRegistryLogins: {},
   listAuditRecords: {},
+  listEvents: {},
   listRoutes: {},
   probeRoutes: {},
   createUser: { name: 'ann', grants: [{ role: 1, stackPattern: '', hasHostAccess: false }] },

@@ -16,9 +16,8 @@ import {
   mainContainer,
   toJson,
 } from '#proto';
-import { canaryText } from '#spec/service/canary-text';
-import type { Config, Node, Secret, Service, Task, Volume, WatchEvent } from '#proto';
-import { taskName } from '../lists.ts';
+import { canaryText } from '../service/canary-text.ts';
+import type { Config, MessageCodec, Node, Secret, Service, Task, Volume, WatchEvent } from '#proto';
 
 export const eventTypes = [
   'config',
@@ -54,8 +53,8 @@ interface View {
   readonly name: string;
   /** An update that changes neither these nor `rest` produces no event. */
   readonly fields: Fields;
-  /** Compared, but not shown. */
-  readonly rest?: string;
+  /** Compared, but not shown. `text` is slow, and only needed if `spec` is another object. */
+  readonly rest?: { readonly spec: unknown; readonly text: () => string };
   readonly serviceId?: string;
   readonly serviceName?: string;
   readonly nodeId?: string;
@@ -63,6 +62,16 @@ interface View {
 
 const word = (names: Readonly<Record<number, string>>, value: number | undefined): string =>
   (names[value ?? 0] ?? '').toLowerCase();
+
+function restOf<Spec>(
+  codec: MessageCodec<Spec>,
+  spec: Spec | undefined,
+): NonNullable<View['rest']> {
+  return { spec, text: () => JSON.stringify(toJson(codec, spec ?? codec.create())) };
+}
+
+const hasSameRest = ({ rest: a }: View, { rest: b }: View): boolean =>
+  a?.spec === b?.spec || a?.text() === b?.text();
 
 function nodeView({ id, spec, status, description }: Node): View {
   return {
@@ -73,7 +82,7 @@ function nodeView({ id, spec, status, description }: Node): View {
       availability: word(AvailabilityNames, spec?.availability),
       role: word(NodeRoleNames, spec?.role),
     },
-    rest: JSON.stringify(toJson(NodeSpec, spec ?? NodeSpec.create())),
+    rest: restOf(NodeSpec, spec),
     nodeId: id,
   };
 }
@@ -92,7 +101,7 @@ function serviceView({ id, spec, updateStatus }: Service): View {
       updatestate: updateStatus === undefined ? '' : word(UpdateStateNames, updateStatus.state),
       ...(cause === undefined ? {} : { canary: canaryText(cause) }),
     },
-    rest: JSON.stringify(toJson(ServiceSpec, spec ?? ServiceSpec.create())),
+    rest: restOf(ServiceSpec, spec),
     serviceId: id,
     serviceName: name,
   };
@@ -109,7 +118,7 @@ function volumeView({ id, spec, nodeId, move, lastBackup }: Volume): View {
       error: move?.error || (lastBackup?.error ?? ''),
       backup: backupAt === 0 ? '' : new Date(backupAt).toISOString(),
     },
-    rest: JSON.stringify(toJson(VolumeSpec, spec ?? VolumeSpec.create())),
+    rest: restOf(VolumeSpec, spec),
   };
 }
 
@@ -130,7 +139,7 @@ function viewOf(object: Exclude<WatchObject, { readonly kind: 'task' }>): View {
         id: object.network.id,
         name: object.network.spec?.name ?? '',
         fields: { error: object.network.error },
-        rest: JSON.stringify(toJson(NetworkSpec, object.network.spec ?? NetworkSpec.create())),
+        rest: restOf(NetworkSpec, object.network.spec),
       };
     case 'volume':
       return volumeView(object.volume);
@@ -196,7 +205,7 @@ function taskChanges(task: Task, old: Task | undefined): readonly (readonly [str
 function taskEvents(kind: number, task: Task, old: Task | undefined, atMs: number): ClusterEvent[] {
   const common = {
     image: mainContainer(task.serviceName, task.spec)?.image ?? '',
-    name: taskName(task),
+    name: `${task.serviceName}.${task.slot > 0 ? task.slot : task.nodeId}`,
     node: task.nodeId,
   };
   const { id, serviceId, serviceName, nodeId } = task;
@@ -227,7 +236,7 @@ export function eventsOf({ kind, object, previous }: WatchEvent, atMs: number): 
   const before = old === undefined || old.kind === 'task' ? undefined : viewOf(old);
   const isUpdate = kind === WatchEventKind.UPDATE && before !== undefined;
   const changes = isUpdate ? changesOf(before.fields, next.fields) : withoutEmpty(next.fields);
-  if (isUpdate && Object.keys(changes).length === 0 && before.rest === next.rest) return [];
+  if (isUpdate && Object.keys(changes).length === 0 && hasSameRest(before, next)) return [];
   const action = kind === WatchEventKind.CREATE && isRotated(object) ? 'rotate' : actions[kind];
   const { id, name, serviceId = '', serviceName = '', nodeId = '' } = next;
   return [
