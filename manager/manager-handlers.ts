@@ -39,7 +39,7 @@ export interface ManagerHandlers {
   readonly control: Handlers<typeof ControlService>;
   readonly authentication: Handlers<typeof AuthenticationService>;
   readonly audit: Handlers<typeof AuditService>;
-  readonly history: Handlers<typeof HistoryService> | undefined;
+  readonly history?: Handlers<typeof HistoryService> | undefined;
   readonly dispatcher: DispatcherHandlers;
   readonly certificates: Handlers<typeof CertificateAuthorityService>;
   readonly raftTransport: RaftReceiver;

@@ -162,6 +162,19 @@ export const LocalVolumeActionNames: Readonly<Record<number, string>> = {
 };
 
 
+export const EventGapReason = {
+  EXPIRED: 0,
+  MISSED: 1,
+  TOO_MANY: 2,
+} as const;
+export type EventGapReason = (typeof EventGapReason)[keyof typeof EventGapReason];
+export const EventGapReasonNames: Readonly<Record<number, string>> = {
+  0: 'EXPIRED',
+  1: 'MISSED',
+  2: 'TOO_MANY',
+};
+
+
 export const LocalState = {
   INACTIVE: 0,
   PENDING: 1,
@@ -17249,6 +17262,671 @@ export const WorkDown: MessageCodec<WorkDown> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return WorkDown.read(r, r.len);
+  },
+};
+
+export interface RecordedEvent {
+  readonly version: number;
+  readonly atMs: number;
+  readonly type: string;
+  readonly action: string;
+  readonly id: string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly serviceId: string;
+  readonly serviceName: string;
+  readonly nodeId: string;
+  readonly stack: string;
+}
+export const RecordedEvent: MessageCodec<RecordedEvent> = {
+  typeName: 'tessera.v1.RecordedEvent',
+  fields: [
+    { name: 'version', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'atMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'type', number: 3, type: 'string', shape: 'one' },
+    { name: 'action', number: 4, type: 'string', shape: 'one' },
+    { name: 'id', number: 5, type: 'string', shape: 'one' },
+    { name: 'attributes', number: 6, type: 'string', shape: 'map' },
+    { name: 'serviceId', number: 7, type: 'string', shape: 'one' },
+    { name: 'serviceName', number: 8, type: 'string', shape: 'one' },
+    { name: 'nodeId', number: 9, type: 'string', shape: 'one' },
+    { name: 'stack', number: 10, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { version: 0, atMs: 0, type: '', action: '', id: '', attributes: {}, serviceId: '', serviceName: '', nodeId: '', stack: '', ...init };
+  },
+  write(m, w) {
+    if (m.version !== 0) w.uint32(8).uint64(safe(m.version, 'version'));
+    if (m.atMs !== 0) w.uint32(16).uint64(safe(m.atMs, 'atMs'));
+    if (m.type !== '') w.uint32(26).string(m.type);
+    if (m.action !== '') w.uint32(34).string(m.action);
+    if (m.id !== '') w.uint32(42).string(m.id);
+    for (const [k, v] of Object.entries(m.attributes)) {
+      const e = w.uint32(50).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.serviceId !== '') w.uint32(58).string(m.serviceId);
+    if (m.serviceName !== '') w.uint32(66).string(m.serviceName);
+    if (m.nodeId !== '') w.uint32(74).string(m.nodeId);
+    if (m.stack !== '') w.uint32(82).string(m.stack);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RecordedEvent.write, m);
+  },
+  read(r, end) {
+    const m = RecordedEvent.create() as Mutable<RecordedEvent>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.version = toSafe(r.uint64(), 'version');
+          break;
+        case 2:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 3:
+          m.type = r.string();
+          break;
+        case 4:
+          m.action = r.string();
+          break;
+        case 5:
+          m.id = r.string();
+          break;
+        case 6:
+          readMapEntry(r, m.attributes, '', () => r.string());
+          break;
+        case 7:
+          m.serviceId = r.string();
+          break;
+        case 8:
+          m.serviceName = r.string();
+          break;
+        case 9:
+          m.nodeId = r.string();
+          break;
+        case 10:
+          m.stack = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RecordedEvent;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RecordedEvent.read(r, r.len);
+  },
+};
+
+export interface EventGap {
+  readonly reason: EventGapReason;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+export const EventGap: MessageCodec<EventGap> = {
+  typeName: 'tessera.v1.EventGap',
+  fields: [
+    { name: 'reason', number: 1, type: 'object', shape: 'one', names: EventGapReasonNames },
+    { name: 'fromMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'toMs', number: 3, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { reason: 0, fromMs: 0, toMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.reason !== 0) w.uint32(8).int32(m.reason);
+    if (m.fromMs !== 0) w.uint32(16).uint64(safe(m.fromMs, 'fromMs'));
+    if (m.toMs !== 0) w.uint32(24).uint64(safe(m.toMs, 'toMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(EventGap.write, m);
+  },
+  read(r, end) {
+    const m = EventGap.create() as Mutable<EventGap>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.reason = r.int32() as EventGapReason;
+          break;
+        case 2:
+          m.fromMs = toSafe(r.uint64(), 'fromMs');
+          break;
+        case 3:
+          m.toMs = toSafe(r.uint64(), 'toMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as EventGap;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return EventGap.read(r, r.len);
+  },
+};
+
+export interface ListEventsRequest {
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  readonly afterVersion: number;
+  readonly beforeVersion: number;
+  readonly isNewestFirst: boolean;
+  readonly limit: number;
+  readonly types: readonly string[];
+  readonly service: string;
+  readonly nodeId: string;
+  readonly stack: string;
+}
+export const ListEventsRequest: MessageCodec<ListEventsRequest> = {
+  typeName: 'tessera.v1.ListEventsRequest',
+  fields: [
+    { name: 'sinceMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'untilMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'afterVersion', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'beforeVersion', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'isNewestFirst', number: 5, type: 'bool', shape: 'one' },
+    { name: 'limit', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'types', number: 7, type: 'string', shape: 'list' },
+    { name: 'service', number: 8, type: 'string', shape: 'one' },
+    { name: 'nodeId', number: 9, type: 'string', shape: 'one' },
+    { name: 'stack', number: 10, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { sinceMs: 0, untilMs: 0, afterVersion: 0, beforeVersion: 0, isNewestFirst: false, limit: 0, types: [], service: '', nodeId: '', stack: '', ...init };
+  },
+  write(m, w) {
+    if (m.sinceMs !== 0) w.uint32(8).uint64(safe(m.sinceMs, 'sinceMs'));
+    if (m.untilMs !== 0) w.uint32(16).uint64(safe(m.untilMs, 'untilMs'));
+    if (m.afterVersion !== 0) w.uint32(24).uint64(safe(m.afterVersion, 'afterVersion'));
+    if (m.beforeVersion !== 0) w.uint32(32).uint64(safe(m.beforeVersion, 'beforeVersion'));
+    if (m.isNewestFirst !== false) w.uint32(40).bool(m.isNewestFirst);
+    if (m.limit !== 0) w.uint32(48).uint32(m.limit);
+    for (const v of m.types) w.uint32(58).string(v);
+    if (m.service !== '') w.uint32(66).string(m.service);
+    if (m.nodeId !== '') w.uint32(74).string(m.nodeId);
+    if (m.stack !== '') w.uint32(82).string(m.stack);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListEventsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListEventsRequest.create() as Mutable<ListEventsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.sinceMs = toSafe(r.uint64(), 'sinceMs');
+          break;
+        case 2:
+          m.untilMs = toSafe(r.uint64(), 'untilMs');
+          break;
+        case 3:
+          m.afterVersion = toSafe(r.uint64(), 'afterVersion');
+          break;
+        case 4:
+          m.beforeVersion = toSafe(r.uint64(), 'beforeVersion');
+          break;
+        case 5:
+          m.isNewestFirst = r.bool();
+          break;
+        case 6:
+          m.limit = r.uint32();
+          break;
+        case 7:
+          m.types.push(r.string());
+          break;
+        case 8:
+          m.service = r.string();
+          break;
+        case 9:
+          m.nodeId = r.string();
+          break;
+        case 10:
+          m.stack = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListEventsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListEventsRequest.read(r, r.len);
+  },
+};
+
+export interface ListEventsResponse {
+  readonly events: readonly RecordedEvent[];
+  readonly gaps: readonly EventGap[];
+  readonly nextVersion: number;
+}
+export const ListEventsResponse: MessageCodec<ListEventsResponse> = {
+  typeName: 'tessera.v1.ListEventsResponse',
+  fields: [
+    { name: 'events', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => RecordedEvent as MessageCodec<never> },
+    { name: 'gaps', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => EventGap as MessageCodec<never> },
+    { name: 'nextVersion', number: 3, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { events: [], gaps: [], nextVersion: 0, ...init };
+  },
+  write(m, w) {
+    for (const v of m.events) RecordedEvent.write(v, w.uint32(10).fork()).ldelim();
+    for (const v of m.gaps) EventGap.write(v, w.uint32(18).fork()).ldelim();
+    if (m.nextVersion !== 0) w.uint32(24).uint64(safe(m.nextVersion, 'nextVersion'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListEventsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListEventsResponse.create() as Mutable<ListEventsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.events.push(RecordedEvent.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.gaps.push(EventGap.read(r, r.uint32() + r.pos));
+          break;
+        case 3:
+          m.nextVersion = toSafe(r.uint64(), 'nextVersion');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListEventsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListEventsResponse.read(r, r.len);
+  },
+};
+
+export interface EventSegment {
+  readonly afterVersion: number;
+  readonly lastVersion: number;
+  readonly firstMs: number;
+  readonly lastMs: number;
+  readonly events: readonly Uint8Array[];
+  readonly gaps: readonly EventGap[];
+}
+export const EventSegment: MessageCodec<EventSegment> = {
+  typeName: 'tessera.v1.EventSegment',
+  fields: [
+    { name: 'afterVersion', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'lastVersion', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'firstMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'lastMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'events', number: 5, type: 'bytes', shape: 'list' },
+    { name: 'gaps', number: 6, type: 'object', shape: 'list', message: (): MessageCodec<never> => EventGap as MessageCodec<never> },
+  ],
+  create(init) {
+    return { afterVersion: 0, lastVersion: 0, firstMs: 0, lastMs: 0, events: [], gaps: [], ...init };
+  },
+  write(m, w) {
+    if (m.afterVersion !== 0) w.uint32(8).uint64(safe(m.afterVersion, 'afterVersion'));
+    if (m.lastVersion !== 0) w.uint32(16).uint64(safe(m.lastVersion, 'lastVersion'));
+    if (m.firstMs !== 0) w.uint32(24).uint64(safe(m.firstMs, 'firstMs'));
+    if (m.lastMs !== 0) w.uint32(32).uint64(safe(m.lastMs, 'lastMs'));
+    for (const v of m.events) w.uint32(42).bytes(v);
+    for (const v of m.gaps) EventGap.write(v, w.uint32(50).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(EventSegment.write, m);
+  },
+  read(r, end) {
+    const m = EventSegment.create() as Mutable<EventSegment>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.afterVersion = toSafe(r.uint64(), 'afterVersion');
+          break;
+        case 2:
+          m.lastVersion = toSafe(r.uint64(), 'lastVersion');
+          break;
+        case 3:
+          m.firstMs = toSafe(r.uint64(), 'firstMs');
+          break;
+        case 4:
+          m.lastMs = toSafe(r.uint64(), 'lastMs');
+          break;
+        case 5:
+          m.events.push(r.bytes());
+          break;
+        case 6:
+          m.gaps.push(EventGap.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as EventSegment;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return EventSegment.read(r, r.len);
+  },
+};
+
+export interface GetEventSegmentRequest {
+  readonly beforeVersion: number;
+}
+export const GetEventSegmentRequest: MessageCodec<GetEventSegmentRequest> = {
+  typeName: 'tessera.v1.GetEventSegmentRequest',
+  fields: [
+    { name: 'beforeVersion', number: 1, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { beforeVersion: 0, ...init };
+  },
+  write(m, w) {
+    if (m.beforeVersion !== 0) w.uint32(8).uint64(safe(m.beforeVersion, 'beforeVersion'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GetEventSegmentRequest.write, m);
+  },
+  read(r, end) {
+    const m = GetEventSegmentRequest.create() as Mutable<GetEventSegmentRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.beforeVersion = toSafe(r.uint64(), 'beforeVersion');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GetEventSegmentRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GetEventSegmentRequest.read(r, r.len);
+  },
+};
+
+export interface GetEventSegmentResponse {
+  readonly segment?: EventSegment | undefined;
+}
+export const GetEventSegmentResponse: MessageCodec<GetEventSegmentResponse> = {
+  typeName: 'tessera.v1.GetEventSegmentResponse',
+  fields: [
+    { name: 'segment', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => EventSegment as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.segment !== undefined) EventSegment.write(m.segment, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GetEventSegmentResponse.write, m);
+  },
+  read(r, end) {
+    const m = GetEventSegmentResponse.create() as Mutable<GetEventSegmentResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.segment = EventSegment.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GetEventSegmentResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GetEventSegmentResponse.read(r, r.len);
+  },
+};
+
+export interface TaskOutput {
+  readonly taskId: string;
+  readonly serviceId: string;
+  readonly nodeId: string;
+  readonly atMs: number;
+  readonly chunks: readonly Uint8Array[];
+  readonly slot: number;
+}
+export const TaskOutput: MessageCodec<TaskOutput> = {
+  typeName: 'tessera.v1.TaskOutput',
+  fields: [
+    { name: 'taskId', number: 1, type: 'string', shape: 'one' },
+    { name: 'serviceId', number: 2, type: 'string', shape: 'one' },
+    { name: 'nodeId', number: 3, type: 'string', shape: 'one' },
+    { name: 'atMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'chunks', number: 5, type: 'bytes', shape: 'list' },
+    { name: 'slot', number: 6, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { taskId: '', serviceId: '', nodeId: '', atMs: 0, chunks: [], slot: 0, ...init };
+  },
+  write(m, w) {
+    if (m.taskId !== '') w.uint32(10).string(m.taskId);
+    if (m.serviceId !== '') w.uint32(18).string(m.serviceId);
+    if (m.nodeId !== '') w.uint32(26).string(m.nodeId);
+    if (m.atMs !== 0) w.uint32(32).uint64(safe(m.atMs, 'atMs'));
+    for (const v of m.chunks) w.uint32(42).bytes(v);
+    if (m.slot !== 0) w.uint32(48).uint32(m.slot);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(TaskOutput.write, m);
+  },
+  read(r, end) {
+    const m = TaskOutput.create() as Mutable<TaskOutput>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.taskId = r.string();
+          break;
+        case 2:
+          m.serviceId = r.string();
+          break;
+        case 3:
+          m.nodeId = r.string();
+          break;
+        case 4:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 5:
+          m.chunks.push(r.bytes());
+          break;
+        case 6:
+          m.slot = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as TaskOutput;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return TaskOutput.read(r, r.len);
+  },
+};
+
+export interface ListTaskOutputsRequest {
+}
+export const ListTaskOutputsRequest: MessageCodec<ListTaskOutputsRequest> = {
+  typeName: 'tessera.v1.ListTaskOutputsRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListTaskOutputsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListTaskOutputsRequest.create() as Mutable<ListTaskOutputsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListTaskOutputsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListTaskOutputsRequest.read(r, r.len);
+  },
+};
+
+export interface ListTaskOutputsResponse {
+  readonly outputs: readonly TaskOutput[];
+}
+export const ListTaskOutputsResponse: MessageCodec<ListTaskOutputsResponse> = {
+  typeName: 'tessera.v1.ListTaskOutputsResponse',
+  fields: [
+    { name: 'outputs', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskOutput as MessageCodec<never> },
+  ],
+  create(init) {
+    return { outputs: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.outputs) TaskOutput.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListTaskOutputsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListTaskOutputsResponse.create() as Mutable<ListTaskOutputsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.outputs.push(TaskOutput.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListTaskOutputsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListTaskOutputsResponse.read(r, r.len);
+  },
+};
+
+export interface GetTaskOutputRequest {
+  readonly taskId: string;
+}
+export const GetTaskOutputRequest: MessageCodec<GetTaskOutputRequest> = {
+  typeName: 'tessera.v1.GetTaskOutputRequest',
+  fields: [
+    { name: 'taskId', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { taskId: '', ...init };
+  },
+  write(m, w) {
+    if (m.taskId !== '') w.uint32(10).string(m.taskId);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GetTaskOutputRequest.write, m);
+  },
+  read(r, end) {
+    const m = GetTaskOutputRequest.create() as Mutable<GetTaskOutputRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.taskId = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GetTaskOutputRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GetTaskOutputRequest.read(r, r.len);
+  },
+};
+
+export interface PutTaskOutputResponse {
+}
+export const PutTaskOutputResponse: MessageCodec<PutTaskOutputResponse> = {
+  typeName: 'tessera.v1.PutTaskOutputResponse',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(PutTaskOutputResponse.write, m);
+  },
+  read(r, end) {
+    const m = PutTaskOutputResponse.create() as Mutable<PutTaskOutputResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as PutTaskOutputResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return PutTaskOutputResponse.read(r, r.len);
   },
 };
 
@@ -35149,6 +35827,7 @@ export const ControlService = {
   explainPlacement: method('/tessera.v1.Control/ExplainPlacement', false, false, ExplainPlacementRequest, ExplainPlacementResponse),
   watch: method('/tessera.v1.Control/Watch', false, true, WatchRequest, WatchResponse),
   watchSummary: method('/tessera.v1.Control/WatchSummary', false, true, WatchSummaryRequest, SummaryUpdate),
+  listEvents: method('/tessera.v1.Control/ListEvents', false, false, ListEventsRequest, ListEventsResponse),
   serviceLogs: method('/tessera.v1.Control/ServiceLogs', false, true, ServiceLogsRequest, LogChunk),
   exec: method('/tessera.v1.Control/Exec', true, true, ExecInput, ExecOutput),
   openExec: method('/tessera.v1.Control/OpenExec', false, false, OpenExecRequest, OpenExecResponse),
@@ -35171,6 +35850,13 @@ export const DispatcherService = {
   work: method('/tessera.v1.Dispatcher/Work', true, true, WorkUp, WorkDown),
   findBlob: method('/tessera.v1.Dispatcher/FindBlob', false, false, FindBlobRequest, FindBlobResponse),
   getNodeData: method('/tessera.v1.Dispatcher/GetNodeData', false, false, GetNodeDataRequest, NodeData),
+} as const;
+
+export const HistoryService = {
+  getEventSegment: method('/tessera.v1.History/GetEventSegment', false, false, GetEventSegmentRequest, GetEventSegmentResponse),
+  listTaskOutputs: method('/tessera.v1.History/ListTaskOutputs', false, false, ListTaskOutputsRequest, ListTaskOutputsResponse),
+  getTaskOutput: method('/tessera.v1.History/GetTaskOutput', false, false, GetTaskOutputRequest, TaskOutput),
+  putTaskOutput: method('/tessera.v1.History/PutTaskOutput', false, false, TaskOutput, PutTaskOutputResponse),
 } as const;
 
 export const LocalService = {
