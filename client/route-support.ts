@@ -6,18 +6,25 @@ import type { Connection } from './connection.ts';
 /** The first cluster version with routes. */
 export const routesVersion = 4;
 
-/** FAILED_PRECONDITION if managers would accept the services, but ignore their routes. */
+/** Settings that older managers would store and ignore, newest first. */
+const features: readonly (readonly [string, number, (spec: ServiceSpec) => boolean])[] = [
+  ['autoscaling needs', 5, ({ autoscale }) => autoscale !== undefined],
+  ['routes need', routesVersion, ({ routes }) => routes.length > 0],
+];
+
+/** FAILED_PRECONDITION if managers would accept the services, but ignore their routes or their autoscaling. */
 export async function requireRouteSupport(
   connection: Connection,
   services: readonly ServiceSpec[],
 ): Promise<void> {
-  const service = services.find(({ routes }) => routes.length > 0);
-  if (service === undefined) return;
+  const feature = features.find(([, , isUsed]) => services.some(isUsed));
+  if (feature === undefined) return;
+  const [needs, needed, isUsed] = feature;
   const { cluster } = await connection.call(ControlService.getCluster, {});
   const version = cluster?.storeVersion ?? 0;
-  if (version < routesVersion)
+  if (version < needed)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `service ${service.name}: routes need cluster version ${routesVersion}, and the cluster has version ${version}: update tesserad on the managers`,
+      `service ${services.find(isUsed)?.name ?? ''}: ${needs} cluster version ${needed}, and the cluster has version ${version}: update tesserad on the managers`,
     );
 }

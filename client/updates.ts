@@ -1,7 +1,7 @@
 /** Read-modify-write updates, retried if the object was changed in the meantime. */
 import { ClusterError, hasCode } from '#lib';
-import { ControlService, Service, UpdateServiceRequest } from '#proto';
-import type { NodeSpec, ServiceSpec } from '#proto';
+import { ControlService, Service, ServiceSpec, UpdateServiceRequest, replicasOf } from '#proto';
+import type { NodeSpec } from '#proto';
 import type { Connection } from './connection.ts';
 import { requireRouteSupport } from './route-support.ts';
 
@@ -24,6 +24,7 @@ export type ImageWish = Pick<UpdateServiceRequest, 'isImageUnresolved' | 'isImag
 
 export type ServiceChange = (
   spec: ServiceSpec,
+  service: Service,
 ) => ServiceSpec | 'rollback' | { readonly toRevision: number };
 
 /** Builds the update request from the service's current version. */
@@ -36,7 +37,7 @@ export async function updateRequest(
   const { service } = await connection.call(ControlService.getService, { ref });
   if (service?.spec === undefined)
     throw new ClusterError('NOT_FOUND', `service ${ref} not found: see 'tsctl service ls'`);
-  const next = change(service.spec);
+  const next = change(service.spec, service);
   const fields =
     next === 'rollback'
       ? { rollback: true }
@@ -45,6 +46,14 @@ export async function updateRequest(
         : { spec: next, ...images };
   const version = service.meta?.version ?? 0;
   return UpdateServiceRequest.create({ ref: service.id, version, ...fields });
+}
+
+/** The service's spec without autoscaling, and with the number of replicas that it has now, but at least 1. */
+export function withoutAutoscale(service: Service): ServiceSpec {
+  const { spec = ServiceSpec.create() } = service;
+  if (spec.autoscale === undefined) return spec;
+  const replicated = { replicas: Math.max(1, replicasOf(service)) };
+  return { ...spec, autoscale: undefined, mode: { kind: 'replicated', replicated } };
 }
 
 /** Returns the updated service. */

@@ -55,7 +55,8 @@ export const command: CommandModule = {
     command
       .description(
         'For a pending task, show why each node was rejected and which changes would let it run. For ' +
-          'a running task, show how the nodes were scored. For a route, and for the routes of a service, ' +
+          'a running task, show how the nodes were scored. For an autoscaled service, show how its number ' +
+          'of tasks was calculated. For a route, and for the routes of a service, ' +
           'show what keeps requests from being answered.',
       )
       .argument(

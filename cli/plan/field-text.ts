@@ -15,6 +15,8 @@ const parsed = (json: string): unknown => (json === '' ? undefined : JSON.parse(
 function scalarText(path: string, value: unknown): string {
   if (typeof value === 'number') {
     if (path.endsWith('Ms')) return shortDuration(value);
+    if (path === 'autoscale.memory.amount') return humanMemory(value);
+    if (path === 'autoscale.cpu.amount') return scalarText('cpuNano', value);
     if (path.endsWith('Bytes')) return humanMemory(value);
     if (path.endsWith('Nano')) return String(Number((value / 1e9).toFixed(3)));
     return String(value);

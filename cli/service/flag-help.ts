@@ -52,6 +52,9 @@ export const settingHelp: Readonly<Record<string, string>> = {
     'limit for memory plus swap, used with --limit-memory; -1 = unlimited (default: twice the memory limit)',
   '--oom-score-adj <n>': 'OOM score adjustment, -1000 to 1000 (default 0)',
   '--replicas <n>': 'number of tasks (default 1)',
+  '--autoscale <fields>':
+    'let the load decide the number of tasks, e.g. min=2,max=10,cpu=60%; other fields are memory, requests (in flight per task), idle (with min=0), down-window, up-window',
+  '--no-autoscale': 'turn autoscaling off, and keep the current number of tasks',
   '--replicas-max-per-node <n>': 'maximum number of tasks per node; 0 = unlimited (default 0)',
   '--priority <n>':
     'scheduling priority; tasks with a higher priority are scheduled first (default 0)',
@@ -237,6 +240,13 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
       'forward-auth-header, allow, rate-limit, max-body, sticky, certificate',
     remove: 'remove a route by its URL',
     key: '<url>',
+  },
+  '--autoscale-schedule <fields>': {
+    create: 'raise the minimum of --autoscale at certain times',
+    add: 'add or update a scheduled minimum of --autoscale',
+    details: ", e.g. 'start=0 8 * * 1-5,end=0 18 * * 1-5,min=5,timezone=Europe/Paris'",
+    remove: 'remove a scheduled minimum by its start',
+    key: '<start>',
   },
   '--network <network>': {
     create: 'attach to a network',

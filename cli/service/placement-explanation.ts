@@ -17,6 +17,8 @@ export function explanationText(
   if (!answer.isService) return blocks.join('\n');
   const { serviceName, running, desired, notes } = answer;
   const head = [`${serviceName}: ${running} of ${desired} tasks running.`, ...notes.map(sentence)];
+  const calculation = answer.autoscaling.map((line) => `  ${line}\n`).join('');
+  if (calculation !== '') blocks.unshift(`Autoscaling:\n${calculation}`);
   return [`${head.join('\n')}\n`, ...blocks].join('\n');
 }
 

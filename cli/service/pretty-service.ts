@@ -16,6 +16,8 @@ import { networkSections } from './pretty-attachments.ts';
 import { section, word } from '../output/pretty-sections.ts';
 import type { Line } from '../output/pretty-sections.ts';
 import { genericText, shortDuration, titleCase } from '#spec/units';
+import { replicasOf } from '#proto';
+import { autoscaleScheduleText, autoscaleText } from '#spec/service/syntax/autoscale';
 
 function labelLines(labels: Readonly<Record<string, string>>): string[] {
   const pairs = Object.entries(labels).map(([key, value]) => ` ${key}=${value}`);
@@ -144,6 +146,20 @@ function runtimeLines(container: ContainerSpec): readonly Line[] {
 const capabilities = (added: readonly string[], dropped: readonly string[]): string =>
   [...added.map((name) => `+${name}`), ...dropped.map((name) => `-${name}`)].join(' ');
 
+function autoscaleLines({ spec, autoscaleStatus: status }: Service): Line[] {
+  if (spec?.autoscale === undefined || status === undefined) return [];
+  const time = (atMs: number): string => new Date(atMs).toISOString().replace(/\.\d+/, '');
+  const { previousReplicas, replicas, changedAtMs, reason, atMaxSinceMs } = status;
+  return [
+    ['Autoscale', autoscaleText(spec.autoscale)],
+    ...spec.autoscale.schedules.map(
+      (one): Line => ['Scheduled minimum', autoscaleScheduleText(one)],
+    ),
+    ['Last scaled', `${time(changedAtMs)}, from ${previousReplicas} to ${replicas}: ${reason}`],
+    ['At maximum since', atMaxSinceMs === 0 ? '' : time(atMaxSinceMs)],
+  ];
+}
+
 function headLines(service: Service): string[] {
   const { spec, updateStatus } = service;
   const mode = spec?.mode;
@@ -151,7 +167,8 @@ function headLines(service: Service): string[] {
     ['ID', service.id],
     ['Name', spec?.name ?? ''],
     ['Service mode', modeName(spec)],
-    ['Replicas', mode?.kind === 'replicated' ? String(mode.replicated.replicas) : ''],
+    ['Replicas', mode?.kind === 'replicated' ? String(replicasOf(service)) : ''],
+    ...autoscaleLines(service),
     ['Completions', mode?.kind === 'replicatedJob' ? String(mode.replicatedJob.completions) : ''],
     ['Removing', service.isRemoving ? 'yes' : ''],
   ];

@@ -13,6 +13,7 @@ import { assert } from '#lib';
 
 /** Flags that cannot be used together. */
 const exclusive = [
+  ['autoscale', 'no-autoscale'],
   ['health-cmd', 'health-http', 'health-https', 'health-tcp', 'health-grpc', 'no-healthcheck'],
   ['ready-cmd', 'ready-http', 'ready-https', 'ready-tcp', 'ready-grpc'],
 ];

@@ -78,11 +78,12 @@ export function serviceRow(
   const { spec } = service;
   const perNode = spec?.task?.placement?.replicasMaxPerNode ?? 0;
   const limit = perNode > 0 ? ` (max ${perNode} per node)` : '';
+  const range = spec?.autoscale ? ` (auto ${spec.autoscale.min}-${spec.autoscale.max})` : '';
   return [
     isTruncated ? shortId(service.id) : service.id,
     spec?.name ?? '',
     modeName(spec),
-    `${counts?.running ?? 0}/${counts?.desired ?? 0}${service.isStopped ? ' (stopped)' : completedWord(service, counts)}${limit}`,
+    `${counts?.running ?? 0}/${counts?.desired ?? 0}${service.isStopped ? ' (stopped)' : completedWord(service, counts)}${range}${limit}`,
     (mainContainer(spec?.name ?? '', spec?.task)?.image ?? '').replace(/@sha256:[0-9a-f]+$/, ''),
     portsOf(service),
   ];

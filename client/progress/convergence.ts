@@ -2,7 +2,7 @@
  * Tracks how far a service has converged to its spec, from the messages of Control.Watch. Has no side effects.
  */
 import { CanaryState, NodeState, TaskState, TaskStateNames, UpdateState } from '#proto';
-import { WatchEventKind } from '#proto';
+import { WatchEventKind, replicasOf as liveCountOf } from '#proto';
 import type { Node, Service, Task, UpdateStatus, WatchResponse } from '#proto';
 import { jobView } from './job-view.ts';
 import { failureOf, isGivenUp, hasSucceeded, reasonOf } from './outcome.ts';
@@ -231,7 +231,7 @@ const withoutTasks = (endText: string): ConvergenceView => ({
 function replicasOf(service: Service): number | undefined {
   const mode = service.spec?.mode;
   if (mode === undefined) return 1;
-  return mode.kind === 'replicated' ? mode.replicated.replicas : undefined;
+  return mode.kind === 'replicated' ? liveCountOf(service) : undefined;
 }
 
 /** The slots to show, ascending: the lowest filled ones, then the lowest free ones. */

@@ -137,6 +137,7 @@ export function updateDetail(before: Service, after: Service, rollback: string):
     const replicas = mode?.kind === 'replicated' ? mode.replicated.replicas : undefined;
     const rest = {
       ...spec,
+      autoscale: undefined,
       mode: replicas === undefined ? mode : undefined,
       task: task && { ...task, forceUpdate: 0 },
     };
@@ -149,6 +150,7 @@ export function updateDetail(before: Service, after: Service, rollback: string):
   const kinds = [
     rollback || ((hasNewImage || !isSame(old.rest, next.rest)) && 'spec changed'),
     old.replicas !== next.replicas && `scaled ${old.replicas} to ${next.replicas}`,
+    !isSame(before.spec?.autoscale, after.spec?.autoscale) && 'autoscaling changed',
     rollback === '' && old.restarts !== next.restarts && 'restarted',
   ];
   return kinds.filter(Boolean).join(', ');

@@ -134,6 +134,7 @@ function isOperation({ tx }: Scope, before: Service, after: Service): boolean {
   const bare = (spec = ServiceSpec.create()): ServiceSpec => ({
     ...spec,
     mode: spec.mode?.kind === 'replicated' ? undefined : spec.mode,
+    autoscale: undefined,
     task: spec.task && { ...spec.task, forceUpdate: 0 },
     // Every update drops the services that were removed.
     allowFrom: spec.allowFrom.filter((id) => tx.get('service', id) !== undefined),
@@ -160,6 +161,7 @@ function checkServices(scope: Scope, changes: readonly Change<'service'>[]): voi
       // A service of another stack may have asked to be restarted with one of the caller's.
       const isDependent =
         isSame(before.spec?.mode, after.spec?.mode) &&
+        isSame(before.spec?.autoscale, after.spec?.autoscale) &&
         dependsOn.some(
           ({ service, isRestarted }) => isRestarted && written.has(tx.serviceByName(service)?.id),
         );

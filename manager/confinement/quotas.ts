@@ -1,8 +1,9 @@
 /** How much of the cluster one stack may take without the host permission. Pure. */
+import { replicasMaxOf } from '#proto';
 import type { Resources, Service } from '#proto';
 import { limits } from '#spec/validation';
 import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../store/types.ts';
-import { isGlobal, replicasOf } from '../tasks/service-config.ts';
+import { isGlobal } from '../tasks/service-config.ts';
 import { onStacks } from './fields.ts';
 import { stackOf } from './scope.ts';
 import type { FieldNeed } from './scope.ts';
@@ -38,7 +39,7 @@ function tasksOf(tx: ReadTransaction, service: Service): number {
   if (isGlobal(service)) return tx.count('node');
   const mode = service.spec?.mode;
   const concurrent = mode?.kind === 'replicatedJob' ? mode.replicatedJob.maxConcurrent : 0;
-  return Math.min(replicasOf(service), concurrent || Infinity);
+  return Math.min(replicasMaxOf(service.spec), concurrent || Infinity);
 }
 
 export type Counted = Extract<TableName, 'service' | 'network' | 'volume' | 'secret' | 'config'>;

@@ -8,6 +8,7 @@ import type { ContainerSpec, FileReference, Service } from '#proto';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isKnownToAll } from '../store/version-gate.ts';
 import { areSameDigests } from '../tasks/task-comparer.ts';
+import { withLiveCount } from './live-count.ts';
 
 /** Maximum earlier revisions per service. */
 export const revisionsMax = 10;
@@ -42,11 +43,12 @@ function bareContainer(container: ContainerSpec): ContainerSpec {
   };
 }
 
-/** The spec without the number of replicas, credentials, revisions of files, and forced updates. */
+/** The spec without the number of replicas, autoscaling, credentials, revisions of files, and forced updates. */
 function bareSpec(spec: ServiceSpec): ServiceSpec {
   const { task, mode } = spec;
   return {
     ...spec,
+    autoscale: undefined,
     mode:
       mode?.kind === 'replicated'
         ? { kind: 'replicated', replicated: ReplicatedMode.create() }
@@ -73,13 +75,14 @@ export function revisedOf({ spec, imageDigests }: Revision): Revised {
   return { spec: ServiceSpec.decode(spec), imageDigests };
 }
 
-/** Writes `next`; if its spec is a new revision, also stores `current`'s spec in the history. */
+/** Writes `changed`, with the live count of `current`; if its spec is a new revision, also stores `current`'s spec in the history. */
 export function reviseService(
   tx: WriteTransaction,
   current: Service,
-  next: Service,
+  changed: Service,
   nowMs: Ms,
 ): void {
+  const next = withLiveCount(current, changed, nowMs);
   if (!isKnownToAll(tx, 'StoreAction.revision') || isSameRevision(current, next)) {
     tx.update('service', next);
     return;

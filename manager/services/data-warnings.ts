@@ -16,7 +16,7 @@ const broadKeys: ReadonlySet<string> = new Set(['role', 'os', 'architecture']);
 
 const isTemplate = ({ source }: Mount): boolean => source.includes('{{');
 
-function sharingAdvice(mount: Mount): string {
+export function sharingAdvice(mount: Mount): string {
   const how =
     mount.kind === MountKind.CLUSTER && !isTemplate(mount)
       ? `run 'tsctl volume update --shared ${mount.source}'`

@@ -1,6 +1,6 @@
 import { CanaryState, UpdateConfig, UpdateState } from '#proto';
 import type { ImageDigest, Service, ServiceSpec, UpdateStatus } from '#proto';
-import { areSameDigests } from '../tasks/task-comparer.ts';
+import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isPausedByUser, updateStateOf } from '../tasks/update-state.ts';
 import { isTaskChanged } from './normalise-spec.ts';
 
@@ -30,8 +30,10 @@ function previousOf(
   const hasFailed = state === UpdateState.PAUSED && !isPausedByUser(current);
   // A rollback can be undone.
   const isKept = !isRollback && isUnfinished && (!isReplacing || isUnproven || hasFailed);
+  // Autoscaling that came with the update may need its reservations or routes.
+  const { autoscale } = (isSame(spec.autoscale, current.spec?.autoscale) && previousSpec) || spec;
   return isKept && previousSpec !== undefined
-    ? { previousSpec: { ...previousSpec, mode: spec.mode }, previousImageDigests }
+    ? { previousSpec: { ...previousSpec, mode: spec.mode, autoscale }, previousImageDigests }
     : { previousSpec: current.spec ?? spec, previousImageDigests: current.imageDigests };
 }
 

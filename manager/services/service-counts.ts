@@ -1,5 +1,5 @@
 import type { Pacer } from '#lib';
-import { NodeState, ServiceCounts, TaskState } from '#proto';
+import { NodeState, ServiceCounts, TaskState, replicasOf } from '#proto';
 import type { Service, Task } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { slotKeyOf } from '../tasks/slot.ts';
@@ -44,7 +44,7 @@ export async function countTasks(
     if (image.get('node', task.nodeId)?.status?.state !== NodeState.DOWN) running++;
   }
   const mode = service.spec?.mode;
-  const replicas = mode?.kind === 'replicated' ? mode.replicated.replicas : wanted.size;
+  const replicas = mode?.kind === 'replicated' ? replicasOf(service) : wanted.size;
   const desired = service.isRemoving || service.isStopped ? 0 : replicas;
   return ServiceCounts.create({ serviceId: service.id, running, desired, completed });
 }

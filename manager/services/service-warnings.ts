@@ -1,4 +1,4 @@
-import { Availability, MountKind, PublishMode } from '#proto';
+import { Availability, MountKind, PublishMode, replicasMaxOf } from '#proto';
 import type { Service, ServiceSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { stoppedNote } from '../tasks/halted.ts';
@@ -14,7 +14,7 @@ export function serviceWarnings(tx: ReadTransaction, service: Service): readonly
   const fixed = spec.endpoint?.ports.find(
     ({ publishedPort, mode }) => publishedPort !== 0 && mode === PublishMode.HOST,
   );
-  const replicas = spec.mode?.kind === 'replicated' ? spec.mode.replicated.replicas : 0;
+  const replicas = spec.mode?.kind === 'replicated' ? replicasMaxOf(spec) : 0;
   if (fixed !== undefined && replicas > 1) {
     let nodes = 0;
     for (const node of tx.list('node'))
@@ -29,6 +29,11 @@ export function serviceWarnings(tx: ReadTransaction, service: Service): readonly
     warnings.push(
       `--update-order start-first with fixed host port ${fixed.publishedPort}: the new task` +
         ' cannot start on the node of the old one',
+    );
+  if (spec.autoscale?.min === 0 && (spec.endpoint?.ports.length ?? 0) > 0)
+    warnings.push(
+      'with --autoscale min=0, only requests to routes start the service and keep it running:' +
+        ' connections to its published ports do not',
     );
   for (const name of absentVolumes(tx, spec))
     warnings.push(

@@ -2,7 +2,7 @@
 import { ClusterError } from '#lib';
 import type { ContainerSpec, FileReference, ServiceSpec, UpdateServiceRequest } from '#proto';
 import { ImageDigest, Service, UpdateState, UpdateStatus, mainContainer } from '#proto';
-import { checkedServiceSpec, invalid } from '#spec/validation';
+import { checkedServiceSpec, invalid, validateAutoscale } from '#spec/validation';
 import { digestsAfter, imagesToResolve } from '../images/index.ts';
 import type { ImageToResolve } from '../images/index.ts';
 import { redactServiceSpec } from '../objects/redact.ts';
@@ -16,6 +16,7 @@ import { requireDependencies } from './service-dependencies.ts';
 import { requireNoServiceConflict } from './service-networks.ts';
 import { resolveReferences, restartDependents, serviceAfter, specAfter } from './write-service.ts';
 import { attachAuthServers } from './service-routes.ts';
+import { requireNoFixedCount } from './service-autoscale.ts';
 
 export interface Restored {
   readonly spec: ServiceSpec;
@@ -43,7 +44,7 @@ function withCurrentFiles(spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * What a rollback to this revision restores: everything but the number of replicas. Current registry credentials
+ * What a rollback to this revision restores: everything but the number of replicas and autoscaling. Current registry credentials
  * take precedence, since earlier ones may have been revoked.
  */
 function restoredOf(tx: ReadTransaction, current: Service, number: number): Restored {
@@ -61,7 +62,10 @@ function restoredOf(tx: ReadTransaction, current: Service, number: number): Rest
   const bare = redactServiceSpec(spec) ?? spec;
   const known = keepCredentials(keepCredentials(bare, current.spec ?? spec), spec);
   const mode = current.spec?.mode ?? spec.mode;
-  return { spec: { ...withCurrentFiles(known), mode }, imageDigests };
+  return {
+    spec: { ...withCurrentFiles(known), mode, autoscale: current.spec?.autoscale },
+    imageDigests,
+  };
 }
 
 /** Runs `resolve` and prefixes its errors, which name objects removed since, with the revision and service. */
@@ -120,7 +124,10 @@ function rolledBack(
     if (rollback)
       throw new ClusterError('INVALID_ARGUMENT', 'to_revision and rollback are mutually exclusive');
     const restored = restoredOf(tx, current, toRevision);
-    const resolve = (): ServiceSpec => resolveReferences(tx, restored.spec, restored.spec);
+    const resolve = (): ServiceSpec => {
+      validateAutoscale(restored.spec);
+      return resolveReferences(tx, restored.spec, restored.spec);
+    };
     return { ...restored, spec: explained(name, toRevision, resolve) };
   }
   if (current.previousSpec === undefined)
@@ -139,6 +146,7 @@ function nextSpec(
 ): ServiceSpec {
   const spec = specAfter(tx, current, checkedServiceSpec(requireSpec(request.spec)));
   requireOwnCertificates(tx, spec, current.spec);
+  requireNoFixedCount(current.spec, spec);
   return spec;
 }
 

@@ -19,6 +19,8 @@ import { resolveDependencies, waitingForAll } from './service-dependencies.ts';
 import { resolveNetworks } from './service-networks.ts';
 import { resolveVolumes } from '../volumes/service-volumes.ts';
 import { resolveRoutes } from './service-routes.ts';
+import { withLiveCount } from '../objects/live-count.ts';
+import { requireOwnData } from './service-autoscale.ts';
 
 export function requireNameFree(tx: ReadTransaction, name: string): void {
   const taken = tx.serviceByName(name);
@@ -79,13 +81,15 @@ export function resolveReferences(
   spec: ServiceSpec,
   before?: ServiceSpec,
 ): ServiceSpec {
-  return resolveVolumes(
+  const resolved = resolveVolumes(
     tx,
     resolveFiles(
       tx,
       resolveNetworks(tx, resolveDependencies(tx, resolveRoutes(tx, spec, before), before)),
     ),
   );
+  requireOwnData(tx, resolved);
+  return resolved;
 }
 
 function modeOf(spec: ServiceSpec): string {
@@ -127,7 +131,9 @@ export function newService(
 ): Service {
   const dependencyStatus = waitingForAll(spec);
   const service = Service.create({ id, spec, imageDigests, specVersion: 1, dependencyStatus });
-  return isJobSpec(spec) ? withJobStatus(service, undefined, nowMs) : service;
+  return isJobSpec(spec)
+    ? withJobStatus(service, undefined, nowMs)
+    : withLiveCount(undefined, service, nowMs);
 }
 
 export interface ServiceChange {

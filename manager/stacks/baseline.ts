@@ -45,6 +45,7 @@ export function isServiceAsDeployed(
 /** The parts of a spec that can change without new tasks. */
 const settings = [
   'mode',
+  'autoscale',
   'labels',
   'update',
   'rollback',

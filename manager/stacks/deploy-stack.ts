@@ -24,7 +24,7 @@ import type { FileKind } from '../objects/refs.ts';
 import { portKey, publishedPortsOf } from '../store/network-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isJobSpec } from '../tasks/job-config.ts';
-import { replicasOf } from '../tasks/service-config.ts';
+import { replicasMaxOf } from '#proto';
 import { sharedVolumesIn, unsharedMountsOf } from '../volumes/sole-writer.ts';
 import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
@@ -156,7 +156,7 @@ function requireNoRenamedWriter(
     );
   };
   const added = specs.filter(({ name }) => tx.serviceByName(name) === undefined);
-  for (const old of left.filter((service) => replicasOf(service) > 0))
+  for (const old of left.filter(({ spec }) => replicasMaxOf(spec) > 0))
     for (const [key, source] of writesOf(old.spec)) {
       const next = added.find((spec) => writesOf(spec).has(key));
       if (next === undefined) continue;

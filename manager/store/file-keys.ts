@@ -1,5 +1,5 @@
 /** Index keys of services and tasks by the secrets and configs that they use. */
-import { TaskState, UpdateState } from '#proto';
+import { TaskState, UpdateState, replicasOf } from '#proto';
 import type { Service, Task, TaskSpec } from '#proto';
 
 const none: readonly string[] = [];
@@ -33,12 +33,13 @@ export function filesOfService(service: Service): readonly string[] {
   return [...new Set([...current, ...previous])];
 }
 
-function mayRollBack({ updateStatus, specVersion, spec, jobStatus }: Service): boolean {
+function mayRollBack(service: Service): boolean {
+  const { updateStatus, specVersion, spec, jobStatus } = service;
   if (jobStatus !== undefined) return false;
   const isStarted = updateStatus?.specVersion === specVersion;
   const state = isStarted ? updateStatus.state : UpdateState.NONE;
   if (state !== UpdateState.NONE)
     return state === UpdateState.UPDATING || state === UpdateState.PAUSED;
   // A service with no replicas has nothing to update.
-  return spec?.mode?.kind !== 'replicated' || spec.mode.replicated.replicas > 0;
+  return spec?.mode?.kind !== 'replicated' || replicasOf(service) > 0;
 }

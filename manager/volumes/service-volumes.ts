@@ -1,6 +1,6 @@
 /** Which services mount which volumes, and of which kind. */
 import { ClusterError } from '#lib';
-import { MountKind, clusterMountsOf } from '#proto';
+import { MountKind, clusterMountsOf, replicasMaxOf } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { ContainerSpec, Mount, Service, ServiceSpec, TaskSpec, Volume } from '#proto';
 import { invalid } from '#spec/validation';
@@ -129,7 +129,7 @@ export function requireNoHiddenData(
 function requireNoHidingMount(tx: ReadTransaction, spec: ServiceSpec): void {
   const service = { id: tx.serviceByName(spec.name)?.id ?? '', spec } as Service;
   if (isGlobal(service) || clusterMountsOf(spec.task).length === 0) return;
-  const slotMax = Math.max(1, replicasOf(service));
+  const slotMax = Math.max(1, replicasMaxOf(spec));
   requireNoHiddenData(tx, (name) => (slotMounting(service, spec, name) ?? Infinity) <= slotMax);
 }
 

@@ -14,6 +14,7 @@ import {
   VolumeSpec,
   WatchEventKind,
   mainContainer,
+  replicasOf,
   toJson,
 } from '#proto';
 import { canaryText } from '../service/canary-text.ts';
@@ -87,9 +88,10 @@ function nodeView({ id, spec, status, description }: Node): View {
   };
 }
 
-function serviceView({ id, spec, updateStatus }: Service): View {
+function serviceView(service: Service): View {
+  const { id, spec, updateStatus, autoscaleStatus } = service;
   const name = spec?.name ?? '';
-  const replicas = spec?.mode?.kind === 'replicated' ? spec.mode.replicated.replicas : undefined;
+  const replicas = spec?.mode?.kind === 'replicated' ? replicasOf(service) : undefined;
   const isRollback = (updateStatus?.state ?? 0) >= UpdateState.ROLLBACK_STARTED;
   const cause = isRollback ? updateStatus?.canaryCounts : undefined;
   return {
@@ -98,6 +100,7 @@ function serviceView({ id, spec, updateStatus }: Service): View {
     fields: {
       image: mainContainer(name, spec?.task)?.image ?? '',
       ...(replicas === undefined ? {} : { replicas: String(replicas) }),
+      ...(autoscaleStatus === undefined ? {} : { autoscale: autoscaleStatus.reason }),
       updatestate: updateStatus === undefined ? '' : word(UpdateStateNames, updateStatus.state),
       ...(cause === undefined ? {} : { canary: canaryText(cause) }),
     },

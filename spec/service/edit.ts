@@ -16,7 +16,8 @@ import {
   mainContainer,
 } from '#proto';
 import type { ServiceSpec } from '#proto';
-import { UsageError } from '#lib';
+import { ClusterError, UsageError } from '#lib';
+import { autoscaledNote } from './syntax/autoscale.ts';
 
 type Edit<T> = (part: T) => T;
 
@@ -83,13 +84,15 @@ export function editEndpoint(spec: ServiceSpec, edit: Edit<EndpointSpec>): Servi
   return endpoint.ports.length === 0 && spec.endpoint === undefined ? spec : { ...spec, endpoint };
 }
 
-/** Throws a usage error if the service has no replicas, or completions in the case of a job. */
+/** Throws a usage error if the service has no replicas, or completions in the case of a job. FAILED_PRECONDITION if it is autoscaled. */
 export function setReplicas(spec: ServiceSpec, flag: string, replicas: number): ServiceSpec {
   const kind = spec.mode?.kind;
   if (kind === 'global' || kind === 'globalJob')
     throw new UsageError(
       `${flag}: a global ${kind === 'global' ? 'service' : 'job'} has no replicas: it runs one task on every node`,
     );
+  if (spec.autoscale !== undefined)
+    throw new ClusterError('FAILED_PRECONDITION', autoscaledNote(spec.name, spec.autoscale));
   if (spec.mode?.kind === 'replicatedJob') {
     const replicatedJob = { ...spec.mode.replicatedJob, completions: replicas };
     return { ...spec, mode: { kind: 'replicatedJob', replicatedJob } };

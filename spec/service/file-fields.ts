@@ -5,6 +5,7 @@ import { listGroups, lists } from './settings/lists.ts';
 import { optionKey, settingGroups, settings } from './settings/settings.ts';
 import type { Flags } from './settings/settings.ts';
 import { shortRoute } from './syntax/route.ts';
+import { shortAutoscale, shortAutoscaleSchedule } from './syntax/autoscale.ts';
 
 /** The values in a file and their locations, by field. */
 export type Locations = ReadonlyMap<string, readonly LocatedText[]>;
@@ -84,13 +85,21 @@ export function describedImage(fields: ReadonlyMap<string, YamlValue>): Describe
   };
 }
 
+/** Lists whose items may be mappings. */
+const shortForms = new Map([
+  ['route', shortRoute],
+  ['autoscale-schedule', shortAutoscaleSchedule],
+]);
+
 function manyTexts(name: string, value: YamlValue): readonly LocatedText[] {
-  if (name !== 'route') return value.texts();
+  const short = shortForms.get(name);
+  if (short === undefined) return value.texts();
   const items = value.isList ? value.items() : [value];
-  return items.map((item) => ({ text: shortRoute(item), location: item.location }));
+  return items.map((item) => ({ text: short(item), location: item.location }));
 }
 
 function oneText(name: string, value: YamlValue): string {
   if (switches.includes(name)) return value.as((at, text) => `${parseBoolean(at, text)}`);
+  if (name === 'autoscale') return shortAutoscale(value);
   return numbers.includes(name) ? value.number() : value.text();
 }

@@ -19,6 +19,7 @@ export { limits } from '../limits.ts';
 export { parseStoreUrl } from './store-url.ts';
 export type { StorePlace } from './store-url.ts';
 export { isNodeNetwork } from './service/validate-attachments.ts';
+export { takesRequests, validateAutoscale } from './service/validate-autoscale.ts';
 export { validateImage } from './service/validate-container.ts';
 export { checkedFile, requireDistinctTargets } from './validate-files.ts';
 export { validateLabels } from './validate-labels.ts';

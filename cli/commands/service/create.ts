@@ -64,6 +64,7 @@ export const command: CommandModule = {
       '# Attach to a network with an additional DNS name',
       'tsctl service create --network name=backend,alias=cache redis',
       '# Run a job with 20 tasks, and schedule another one every night',
+      'tsctl service create --reserve-cpu 1 --autoscale min=2,max=9,cpu=60% app:1',
       'tsctl service create --mode replicated-job --replicas 20 resize:1',
       "tsctl service create --mode replicated-job --schedule '0 3 * * *' backup:1",
       '# Create the service from web.yaml, overriding its number of replicas',

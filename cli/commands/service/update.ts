@@ -4,7 +4,7 @@ import type { Connection } from '#client/connection';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { printSpec } from '../../service/print-spec.ts';
-import { changeService, untilFresh, updateRequest } from '#client/updates';
+import { changeService, untilFresh, updateRequest, withoutAutoscale } from '#client/updates';
 import { addPlanOutFlag, isPlanWanted, planChange } from '../../plan/plan-change.ts';
 import type { PlanFlags } from '../../plan/plan-change.ts';
 import { addServiceFlags } from '../../service/service-flags.ts';
@@ -23,6 +23,7 @@ interface Options extends WaitFlags, PlanFlags {
   readonly withRegistryAuth?: boolean;
   readonly resolveImage: boolean;
   readonly image?: string;
+  readonly noAutoscale?: boolean;
   readonly pause?: boolean;
   readonly resume?: boolean;
 }
@@ -78,6 +79,8 @@ export const command: CommandModule = {
       'tsctl service update --image app:3 --update-canary 1 web',
       '# Show what would change, and on which nodes the new tasks would run',
       'tsctl service update --image app:3 --dry-run web',
+      '# Change one field of autoscaling, and keep the others',
+      'tsctl service update --autoscale max=20 web',
       '# Restart all tasks',
       'tsctl service update --force web',
     ]);
@@ -108,8 +111,9 @@ export const command: CommandModule = {
         isImageUpdated: options.image !== undefined,
         isImageUnresolved: !options.resolveImage,
       };
-      const change = (spec: ServiceSpec): ServiceSpec | 'rollback' => {
+      const change = (present: ServiceSpec, service: Service): ServiceSpec | 'rollback' => {
         if (options.rollback === true) return 'rollback';
+        const spec = options.noAutoscale === true ? withoutAutoscale(service) : present;
         const changed = changedSpec(withNames(spec, names), { ...options }, cli.env);
         const needsAuth = options.withRegistryAuth === true && !isSpecPrinted;
         return needsAuth ? withOwnLogin(cli, changed) : changed;
@@ -124,7 +128,7 @@ export const command: CommandModule = {
       }
       if (isSpecPrinted) {
         const { service: present } = await connection.call(ControlService.getService, { ref });
-        const changed = change(present?.spec ?? ServiceSpec.create());
+        const changed = change(present?.spec ?? ServiceSpec.create(), present ?? Service.create());
         const spec = changed === 'rollback' ? present?.previousSpec : changed;
         printSpec(cli, spec ?? ServiceSpec.create());
         return;

@@ -22,19 +22,20 @@ import type { Scope } from './scope.ts';
 
 export type AnyHandler = (request: unknown, context: CallContext) => unknown;
 
-/** `spec` with the two things that an operator may change taken from `wanted`. */
+/** `spec` with what an operator may change taken from `wanted`: scaling, by hand or automatic, and restarts. */
 function operated(spec: ServiceSpec, wanted: ServiceSpec): ServiceSpec {
   const isScaled = spec.mode?.kind === 'replicated' && wanted.mode?.kind === 'replicated';
   const forceUpdate = wanted.task?.forceUpdate ?? 0;
   return {
     ...spec,
     mode: isScaled ? wanted.mode : spec.mode,
+    autoscale: wanted.autoscale,
     task: spec.task && { ...spec.task, forceUpdate },
   };
 }
 
 /**
- * An operator sends back the redacted spec that it read. If only the replicas or the restart counter differ, these are
+ * An operator sends back the redacted spec that it read. If only the scaling or the restart counter differ, these are
  * applied to the real spec. The real spec is never accepted from an operator, who could otherwise test guesses.
  */
 function operatorUpdate(tx: ReadTransaction, scope: Scope, request: UpdateServiceRequest) {

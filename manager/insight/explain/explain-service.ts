@@ -207,7 +207,8 @@ async function notesOn(snapshot: ClusterSnapshot, service: Service): Promise<str
   notes.push(...jobNotes(service, snapshot.nowMs));
   notes.push(...localRestartNotes(snapshot, service));
   if (!isGlobal(service)) {
-    if (replicasOf(service) === 0) notes.push('the service is scaled to 0 replicas');
+    const next = service.spec?.autoscale === undefined ? '' : ': the next request starts it';
+    if (replicasOf(service) === 0) notes.push(`the service is scaled to 0 replicas${next}`);
     return notes;
   }
   const left = new Set<string>();

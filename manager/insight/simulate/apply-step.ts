@@ -141,5 +141,5 @@ function scale(cluster: SimulatedCluster, ref: string, replicas: number): void {
   if (others + replicas > replicasMax)
     throw refused(`--scale ${ref}=${replicas}: a simulation has at most ${replicasMax} replicas`);
   const mode = { kind: 'replicated', replicated: { replicas } } as const;
-  cluster.setService({ ...service, spec: { ...service.spec, mode } });
+  cluster.setService({ ...service, spec: { ...service.spec, mode, autoscale: undefined } });
 }

@@ -21,6 +21,7 @@ import { headerLists } from './health-settings.ts';
 import { FileReference } from '#proto';
 import { idMax } from '../../limits.ts';
 import { parseInteger } from '../../scalars/integer.ts';
+import { autoscaleScheduleList } from './autoscale-settings.ts';
 
 /** "NAME", or "source=NAME,target=PATH,uid=0,gid=0,mode=0400", like docker's --secret and --config. */
 export function parseFileReference(flag: string, text: string): FileReference {
@@ -210,6 +211,7 @@ export const listGroups: readonly SettingGroup<ListSetting>[] = [
         (spec, nodeSelector) => editPlacement(spec, (part) => ({ ...part, nodeSelector })),
       ),
       ...placementLists,
+      autoscaleScheduleList,
     ],
   },
 ];

@@ -8,6 +8,7 @@ import type { Setting } from './setting.ts';
 import { userPriorityMax } from '../../limits.ts';
 import type { DisruptionConfig } from '#proto';
 import { UsageError } from '#lib';
+import { autoscaleSetting, noAutoscaleSetting } from './autoscale-settings.ts';
 
 /** The API limit. */
 const countMax = 100_000;
@@ -36,11 +37,13 @@ const preemptionPolicies = {
 const lossActions = { wait: VolumeLossAction.WAIT, empty: VolumeLossAction.EMPTY };
 
 export const placementSettings: readonly Setting[] = [
+  noAutoscaleSetting,
   {
     name: 'replicas',
     type: 'number',
     set: (spec, value, flag) => setReplicas(spec, flag, parseInteger(flag, value, 0, replicasMax)),
   },
+  autoscaleSetting,
   {
     name: 'replicas-max-per-node',
     type: 'number',

@@ -22,6 +22,7 @@ import {
 } from '../placement/validate-placement.ts';
 import { validatePorts } from './validate-ports.ts';
 import { validateRoutes } from './validate-routes.ts';
+import { validateAutoscale } from './validate-autoscale.ts';
 
 /** Settings of services whose tasks are not interchangeable. */
 function validateSlots(spec: ServiceSpec): void {
@@ -194,6 +195,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
     );
   validateJob(spec);
   validateSlots(spec);
+  validateAutoscale(spec);
   if (spec.update !== undefined) validateUpdateConfig('update', spec.update);
   if (spec.rollback !== undefined) validateUpdateConfig('rollback', spec.rollback);
   validateCanaryPercent(spec);
