@@ -33,6 +33,7 @@ import { transportHandlers } from './replication/raft/transport-handlers.ts';
 import type { RaftReceiver } from './replication/raft/transport-handlers.ts';
 import type { Store } from './store/types.ts';
 import type { AgentRequestRouter } from './agent-requests/index.ts';
+import type { Calculations } from './autoscaler/index.ts';
 
 /** The handlers of all services of a manager. */
 export interface ManagerHandlers {
@@ -57,6 +58,7 @@ export interface ManagerHandlersOptions extends Basics {
   readonly store: Store;
   readonly audit: AuditLog;
   readonly history: History | undefined;
+  readonly calculations: Calculations;
   readonly signer: CertificateSigner;
   readonly storeName?: string;
   readonly dispatcher: Dispatcher;

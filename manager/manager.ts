@@ -39,6 +39,9 @@ import type { AnyObject, Store, Subscription, TableName } from './store/types.ts
 import { NodeTransfers, VolumeBackups, VolumeMover, relayAddress } from './volumes/index.ts';
 import { AgentRequestRouter, hostsIn } from './agent-requests/index.ts';
 import type { ManagerOptions, ManagerTransport } from './manager-options.ts';
+import { Autoscaler } from './autoscaler/index.ts';
+import type { Calculations } from './autoscaler/index.ts';
+import { recentUsage } from './usage/index.ts';
 
 /** How long a joining member waits to become a voter; promotion continues in the background afterwards. */
 const voterWaitMs: Ms = 15_000;
@@ -61,6 +64,7 @@ export class Manager {
   readonly #transport: ManagerTransport;
   readonly #membership: Membership;
   readonly #demand: Demand;
+  readonly #calculations: Calculations = new Map();
   readonly #dispatcher: Dispatcher;
   readonly #leadership: Leadership;
   readonly #stopping = new AbortController();
@@ -126,6 +130,7 @@ export class Manager {
       store: this.store,
       audit: this.audit,
       history: this.history,
+      calculations: this.#calculations,
       dispatcher: this.#dispatcher,
       work,
       images,
@@ -316,6 +321,13 @@ export class Manager {
       dispatcher: () => this.#dispatcher,
       canaries: () => new CanaryWatcher({ ...dependencies, work }),
       ...(history && { outputs: () => new OutputCollector({ ...dependencies, work, history }) }),
+      autoscaler: () =>
+        new Autoscaler({
+          ...dependencies,
+          demand: this.#demand,
+          calculations: this.#calculations,
+          readUsage: (tasks, signal) => recentUsage({ work, clock }, tasks, signal),
+        }),
       images: () => new ImagePruner({ ...dependencies, work, reportedImages }),
       imageCopies: () => new ImageCopier({ ...dependencies, work, reportedImages }),
       volumes: () => new VolumeMover({ ...dependencies, transfers }),

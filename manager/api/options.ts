@@ -16,6 +16,7 @@ import type { BlobFinder, ReportedImages } from '../images/index.ts';
 import type { Store } from '../store/types.ts';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
 import type { Scope } from './roles/scope.ts';
+import type { Calculations } from '../autoscaler/index.ts';
 
 /** The current Raft status of one manager. */
 export interface ManagerReachability {
@@ -55,6 +56,8 @@ export interface ControlOptions {
   readonly images: ImageIndex;
   /** The digests of those images. */
   readonly reportedImages?: ReportedImages;
+  /** Of the autoscaler; empty on followers. Read-only here. */
+  readonly calculations?: Calculations;
   /** Which nodes have which layers. */
   readonly blobs?: Pick<BlobFinder, 'held'>;
   /** The members of the Raft group as this manager sees them, unordered. */

@@ -1,7 +1,12 @@
 /** What a change of its spec does to the live count of an autoscaled service. Otherwise only the autoscaler writes it. */
 import type { Ms } from '#lib';
 import { AutoscaleStatus, replicasOf, withinRange } from '#proto';
-import type { Service } from '#proto';
+import type { Service, ServiceSpec } from '#proto';
+
+/** `spec` with the autoscaling of `other`, or without any if that has none. */
+export function withAutoscaleOf(spec: ServiceSpec, other: ServiceSpec | undefined): ServiceSpec {
+  return spec.autoscale === other?.autoscale ? spec : { ...spec, autoscale: other?.autoscale };
+}
 
 /**
  * `next` with the count of `current`, moved into its range. A service at 0 that is new or gets other tasks goes to 1, so

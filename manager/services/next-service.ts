@@ -3,6 +3,7 @@ import type { ImageDigest, Service, ServiceSpec, UpdateStatus } from '#proto';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isPausedByUser, updateStateOf } from '../tasks/update-state.ts';
 import { isTaskChanged } from './normalise-spec.ts';
+import { withAutoscaleOf } from '../objects/live-count.ts';
 
 function isUpdateConfigChanged(a: ServiceSpec, b: ServiceSpec): boolean {
   const bytes = (config: UpdateConfig | undefined): Uint8Array =>
@@ -31,9 +32,12 @@ function previousOf(
   // A rollback can be undone.
   const isKept = !isRollback && isUnfinished && (!isReplacing || isUnproven || hasFailed);
   // Autoscaling that came with the update may need its reservations or routes.
-  const { autoscale } = (isSame(spec.autoscale, current.spec?.autoscale) && previousSpec) || spec;
+  const scaled = isSame(spec.autoscale, current.spec?.autoscale) ? previousSpec : spec;
   return isKept && previousSpec !== undefined
-    ? { previousSpec: { ...previousSpec, mode: spec.mode, autoscale }, previousImageDigests }
+    ? {
+        previousSpec: { ...withAutoscaleOf(previousSpec, scaled), mode: spec.mode },
+        previousImageDigests,
+      }
     : { previousSpec: current.spec ?? spec, previousImageDigests: current.imageDigests };
 }
 

@@ -17,6 +17,7 @@ import { requireNoServiceConflict } from './service-networks.ts';
 import { resolveReferences, restartDependents, serviceAfter, specAfter } from './write-service.ts';
 import { attachAuthServers } from './service-routes.ts';
 import { requireNoFixedCount } from './service-autoscale.ts';
+import { withAutoscaleOf } from '../objects/live-count.ts';
 
 export interface Restored {
   readonly spec: ServiceSpec;
@@ -63,7 +64,7 @@ function restoredOf(tx: ReadTransaction, current: Service, number: number): Rest
   const known = keepCredentials(keepCredentials(bare, current.spec ?? spec), spec);
   const mode = current.spec?.mode ?? spec.mode;
   return {
-    spec: { ...withCurrentFiles(known), mode, autoscale: current.spec?.autoscale },
+    spec: { ...withAutoscaleOf(withCurrentFiles(known), current.spec), mode },
     imageDigests,
   };
 }

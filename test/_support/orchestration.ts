@@ -162,6 +162,11 @@ export class OrchestrationWorld {
     await this.clock.resolve(this.#report(id, state), 10_000);
   }
 
+  /** Like `endTask`, while the caller advances the time. */
+  failTask(id: string): Promise<void> {
+    return this.#report(id, TaskState.FAILED);
+  }
+
   tasks(serviceId: string): readonly Task[] {
     return this.store.view((tx) => [...tx.tasksOfService(serviceId)]);
   }

@@ -61,6 +61,7 @@ const values: Readonly<Record<string, readonly [string, string]>> = {
   '--toleration': ['disk=slow:NoExecute', '*'],
   '--affinity': ['db@node.labels.zone', '50:app=web@zone'],
   '--anti-affinity': ['self@node.hostname', '7:cache@rack'],
+  '--autoscale-schedule': ['start=0 8 * * *,end=0 9 * * *,min=2', 'start=@daily,end=@hourly,min=3'],
   '--spread': ['node.labels.zone:2', 'rack:soft'],
 };
 
@@ -74,6 +75,7 @@ for (const list of lists) {
     const full = create({
       healthHttp: '80/',
       readyHttp: '80/',
+      autoscale: 'max=3',
       [optionKey(list.name)]: [one, other],
     });
     const keys = list.keys(full);

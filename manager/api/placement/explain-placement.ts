@@ -4,12 +4,14 @@ import { explainService, explainTask } from '../../insight/explain/index.ts';
 import { ClusterSnapshot } from '../../objects/cluster-snapshot.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findScope } from '../../objects/refs.ts';
+import { explainAutoscaling } from '../../autoscaler/index.ts';
 
 /** Explains why tasks are pending, or why they run where they do. Read-only. */
 export function explainHandlers({
   store,
   clock,
   images,
+  calculations,
 }: ControlOptions): Pick<ControlHandlers, 'explainPlacement'> {
   return {
     async explainPlacement({ ref }: ExplainPlacementRequest, { signal }) {
@@ -18,7 +20,10 @@ export function explainHandlers({
       // Fail on an unknown name before reading the whole cluster.
       const { service, task } = findScope(image, ref);
       const snapshot = await ClusterSnapshot.of({ image, images }, clock, signal);
-      if (task === undefined && service !== undefined) return explainService(snapshot, service);
+      if (task === undefined && service !== undefined) {
+        const autoscaling = explainAutoscaling(service, calculations, clock.now());
+        return { ...(await explainService(snapshot, service)), autoscaling };
+      }
       if (task === undefined) return ExplainPlacementResponse.create();
       return ExplainPlacementResponse.create({
         serviceId: task.serviceId,

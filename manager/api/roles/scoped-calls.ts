@@ -19,6 +19,7 @@ import { refusalOf, specUpdate } from './permissions.ts';
 import { specWithoutValues, withoutValues } from './redaction.ts';
 import { stackOf } from './scope.ts';
 import type { Scope } from './scope.ts';
+import { withAutoscaleOf } from '../../objects/live-count.ts';
 
 export type AnyHandler = (request: unknown, context: CallContext) => unknown;
 
@@ -27,9 +28,8 @@ function operated(spec: ServiceSpec, wanted: ServiceSpec): ServiceSpec {
   const isScaled = spec.mode?.kind === 'replicated' && wanted.mode?.kind === 'replicated';
   const forceUpdate = wanted.task?.forceUpdate ?? 0;
   return {
-    ...spec,
+    ...withAutoscaleOf(spec, wanted),
     mode: isScaled ? wanted.mode : spec.mode,
-    autoscale: wanted.autoscale,
     task: spec.task && { ...spec.task, forceUpdate },
   };
 }
