@@ -129,7 +129,7 @@ export class SimulatedCluster {
   readonly #touched = new Set<string>();
   /** Number of tasks that have freed capacity since the last scheduling pass. */
   #leftCount = 0;
-  /** Several tasks freed capacity at once while others were pending: in a real cluster, their order is unknown. */
+  /** Several tasks freed capacity, or several services started, at once: in a real cluster, their order is unknown. */
   #isRaced = false;
   /** Tasks that were placed or preempted after that race. */
   readonly #likely = new Set<string>();
@@ -380,7 +380,15 @@ export class SimulatedCluster {
 
   /** Starts services whose dependencies are now satisfied. Returns whether anything changed. */
   #release(): boolean {
-    const { started, completed } = release(this.#dependent, this.#services, this.tasks);
+    const { started, completed, isImmediate } = release(
+      this.#dependent,
+      this.#services,
+      this.tasks,
+    );
+    for (const id of isImmediate ? this.#touched : []) {
+      this.#likely.add(id);
+      this.#isRaced = true;
+    }
     for (const task of completed) this.#setTask(inState(task, TaskState.COMPLETE, this.#nowMs));
     for (const service of started) this.setService(service);
     return started.length + completed.length > 0;

@@ -12,9 +12,11 @@ export interface Release {
   readonly started: readonly Service[];
   /** Job tasks that have to complete first. */
   readonly completed: readonly Task[];
+  /** One of them waited only for services without tasks, so it starts together with those that do not wait. */
+  readonly isImmediate: boolean;
 }
 
-const none: Release = { started: [], completed: [] };
+const none: Release = { started: [], completed: [], isImmediate: false };
 
 /** `waiting`: the services that wait for others, by id. */
 export function release(
@@ -26,6 +28,7 @@ export function release(
   const byName = new Map([...services.values()].map((one) => [one.spec?.name, one]));
   const started: Service[] = [];
   const completed: Task[] = [];
+  let isImmediate = false;
   for (const id of waiting) {
     const service = services.get(id);
     if (service === undefined) continue;
@@ -33,10 +36,12 @@ export function release(
     const needed = names.flatMap((name) => byName.get(name) ?? []);
     const running = needed.filter(isJob).flatMap((job) => runningOf(tasks, job));
     if (running.length > 0) completed.push(...running);
-    else if (needed.every((one) => isUp(tasks, one)))
+    else if (needed.every((one) => isUp(tasks, one))) {
       started.push({ ...service, dependencyStatus: undefined });
+      isImmediate ||= needed.every((one) => [...tasks.ofService(one.id)].length === 0);
+    }
   }
-  return { started, completed };
+  return { started, completed, isImmediate };
 }
 
 function runningOf(tasks: SimulatedTasks, { id }: Service): readonly Task[] {

@@ -226,3 +226,22 @@ test('the tasks of a stack start and are replaced as planned', async (t) => {
   });
   t.pass();
 });
+
+test('a service that waits only for one without tasks may be placed before the others', async (t) => {
+  const [sample] = fc.sample(shape, { numRuns: 1, seed: 1 });
+  if (sample === undefined) throw new Error('no sample');
+  const plain = { ...sample, isGlobal: false, cpus: 0, zone: undefined, isSpread: false };
+  const shapes = [
+    { ...plain, replicas: 1, priority: 0 },
+    { ...plain, replicas: 0, priority: 0 },
+    { ...plain, replicas: 1, priority: 5 },
+  ];
+  const nodes = [0, 1].map(() => ({ cpus: 1, zone: 'a' as const }));
+  await t.notThrowsAsync(
+    checkStack({
+      scenario: { seed: 1, strategy: SchedulingStrategy.EVEN, nodes, shapes, change: {} },
+      changes: [],
+      dependents: [false, false, true],
+    }),
+  );
+});
