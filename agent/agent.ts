@@ -101,6 +101,7 @@ export class Agent {
         if (status.state === TaskState.READY) this.#describeNewVolumes(taskId);
         this.#networks.checks.ownTaskChanged();
       },
+      onExit: (task, state) => this.#usage?.exited(task, state),
       isReported: (taskId) => !this.#statuses.isWaiting(taskId),
       onForgotten: (taskId) => this.#statuses.drop(taskId),
     });

@@ -58,6 +58,8 @@ export interface ReconcilerOptions extends Basics {
   readonly describe: () => Promise<NodeDescription>;
   /** `driveAll` is called when it changes from Infinity. */
   readonly aloneAtMs: TaskHost['aloneAtMs'];
+  /** Called for each exit of a task's container, possibly more than once. */
+  readonly onExit?: (task: Task, state: ContainerState) => void;
   /** `status`: as the managers get it. */
   readonly onStatus: (taskId: string, status: TaskStatus, isAwaited: boolean) => void;
   readonly isReported: TaskHost['isReported'];
@@ -253,7 +255,9 @@ export class Reconciler {
   }
 
   #exited(state: ContainerState): void {
-    this.#tasks.get(state.taskId)?.observe(state);
+    const controller = this.#tasks.get(state.taskId);
+    if (controller !== undefined) this.#options.onExit?.(controller.view.task, state);
+    controller?.observe(state);
     const found = this.#unclaimed.get(state.taskId);
     if (found === undefined) return;
     const containers = found.containers.map((known) => (known.id === state.id ? state : known));

@@ -510,7 +510,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
       'Preview a change without applying it',
       () => import('./commands/simulate.ts'),
     ),
-    leaf('stats', 'Show the resource usage of tasks', () => import('./commands/stats.ts')),
+    leaf('stats', 'Show resource usage and its history', () => import('./commands/stats.ts')),
     leaf(
       'why',
       'Explain where tasks are placed, or why a route does not answer',

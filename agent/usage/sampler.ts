@@ -5,7 +5,7 @@
 import { messageOf, sleep, withDeadline } from '#lib';
 import type { Basics, Ms } from '#lib';
 import { RecentUsage, UsageState, fineUsage } from '#proto';
-import type { NodeUsage, WorkReadUsage } from '#proto';
+import type { NodeUsage, Task, WorkReadUsage } from '#proto';
 import { StateSaver } from '../host/state-saver.ts';
 import type { AgentStorage } from '../host/storage-port.ts';
 import type { IngressProxy } from '../ingress/proxy-port.ts';
@@ -21,7 +21,7 @@ import type { TaskSample } from './task-meter.ts';
 export type SampledTask = Pick<TaskView, 'task' | 'containers'>;
 
 export interface UsageSamplerOptions extends Omit<Basics, 'random'> {
-  readonly runtime: Pick<Runtime, 'usage' | 'hostUsage' | 'onExit'>;
+  readonly runtime: Pick<Runtime, 'usage' | 'hostUsage'>;
   readonly storage: Pick<AgentStorage, 'loadUsage' | 'saveUsage'>;
   readonly ingressProxy?: Pick<IngressProxy, 'stats'> | undefined;
   readonly tasks: () => readonly SampledTask[];
@@ -29,7 +29,7 @@ export interface UsageSamplerOptions extends Omit<Basics, 'random'> {
 
 const { stepMs } = fineUsage;
 /** The whole history is written each time, so this limits the wear of the disk. A crash loses at most this much. */
-const savePeriodMs: Ms = 600_000;
+export const savePeriodMs: Ms = 600_000;
 /** Over a shorter time, a rate is mostly noise. */
 const intervalMinMs: Ms = 2_000;
 const proxyDeadlineMs: Ms = 1_000;
@@ -84,13 +84,9 @@ export class UsageSampler {
 
   /** Call once running containers are adopted: any other container is taken to be new. */
   start(): void {
-    const { runtime, log } = this.#options;
+    const { log } = this.#options;
     const { signal } = this.#stopping;
     if (signal.aborted) return;
-    signal.addEventListener(
-      'abort',
-      runtime.onExit((state) => this.#exited(state)),
-    );
     this.#run(signal).catch((error: unknown) => {
       if (!signal.aborted) log.error('usage sampling stopped', { err: error });
     });
@@ -106,6 +102,19 @@ export class UsageSampler {
   abandon(): void {
     this.#stopping.abort();
     this.#saver.abandon();
+  }
+
+  /** Counts kills for lack of memory as they happen: the task may not have lived to be sampled. */
+  exited(task: Task, { id, exitedAtMs, isOutOfMemory }: ContainerState): void {
+    const key = `${id}/${exitedAtMs}`;
+    if (isOutOfMemory !== true || this.#knownKills.has(key)) return;
+    this.#knownKills.add(key);
+    if (this.#knownKills.size > knownKillsMax)
+      this.#knownKills.delete(this.#knownKills.values().next().value ?? '');
+    const totals = this.#totalsOf(task.serviceId);
+    const limitBytes = task.spec?.resources?.limits?.memoryBytes ?? 0;
+    totals.oomKills++;
+    totals.oomLimitBytes = Math.max(totals.oomLimitBytes, limitBytes);
   }
 
   read(request: WorkReadUsage): NodeUsage {
@@ -192,10 +201,10 @@ export class UsageSampler {
   #readHost(): TaskSample | undefined {
     const { clock, runtime } = this.#options;
     const usage = runtime.hostUsage();
-    // A counter that goes back has not been restarted here: the kernel corrects it, e.g. when a CPU goes offline.
-    const cpuUs = Math.max(0, (usage?.cpuUs ?? 0) - this.#hostCpuUs);
-    const elapsedMs = clock.monotonic() - this.#hostReadAtMs;
     if (usage === undefined) return undefined;
+    // The host's counter is not restarted while the agent runs, but it goes back when a CPU is taken offline.
+    const cpuUs = Math.max(0, usage.cpuUs - this.#hostCpuUs);
+    const elapsedMs = clock.monotonic() - this.#hostReadAtMs;
     [this.#hostCpuUs, this.#hostReadAtMs] = [usage.cpuUs, clock.monotonic()];
     return { cpus: elapsedMs > 0 ? cpuUs / elapsedMs / 1_000 : 0, memoryBytes: usage.memoryBytes };
   }
@@ -234,21 +243,6 @@ export class UsageSampler {
       log.debug('request counts not sampled', { err: messageOf(error) });
       return new Map();
     }
-  }
-
-  /** Kills are counted as they happen: the task may not have lived to be sampled. */
-  #exited({ id, taskId, exitedAtMs, isOutOfMemory }: ContainerState): void {
-    const key = `${id}/${exitedAtMs}`;
-    if (isOutOfMemory !== true || this.#knownKills.has(key)) return;
-    this.#knownKills.add(key);
-    if (this.#knownKills.size > knownKillsMax)
-      this.#knownKills.delete(this.#knownKills.values().next().value ?? '');
-    const task = this.#options.tasks().find((view) => view.task.id === taskId)?.task;
-    if (task === undefined) return;
-    const totals = this.#totalsOf(task.serviceId);
-    const limitBytes = task.spec?.resources?.limits?.memoryBytes ?? 0;
-    totals.oomKills++;
-    totals.oomLimitBytes = Math.max(totals.oomLimitBytes, limitBytes);
   }
 
   #totalsOf(serviceId: string): Totals {

@@ -1,4 +1,4 @@
-import { humanBytes, humanMemory, messageOf, shortId, sleep } from '#lib';
+import { UsageError, humanBytes, humanMemory, messageOf, shortId, sleep } from '#lib';
 import type { Ms } from '#lib';
 import { ControlService, TaskStats, toJson } from '#proto';
 import type { GetTaskStatsResponse } from '#proto';
@@ -16,6 +16,8 @@ import type { ListOptions } from '../output/list.ts';
 import { screen } from '../output/safe-terminal.ts';
 import { truncated } from '../output/table.ts';
 import { refuseFlags } from '../service/unsupported-flags.ts';
+import type { HistoryOptions } from '../stats/print-history.ts';
+import { nodeErrorLines } from '../stats/node-errors.ts';
 import { usagesOf } from '../stats/usage.ts';
 import type { TaskUsage } from '../stats/usage.ts';
 
@@ -23,15 +25,23 @@ import type { TaskUsage } from '../stats/usage.ts';
 const firstPeriodMs: Ms = 1_000;
 const periodMs: Ms = 2_000;
 
-interface Options extends StatsOptions {
+interface Options extends HistoryOptions {
   readonly stream: boolean;
+  readonly recommend?: boolean;
 }
 
 export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('[SERVICE|TASK...]', 'names or IDs of services and tasks (default: all)')
-      .description("Usage is summed over each task's containers. 100% CPU equals one core.")
+      .description(
+        "Usage is summed over each task's containers. 100% CPU equals one core. Nodes\n" +
+          'keep their samples for a day: every 10 seconds for the last hour, and in steps\nof 5 minutes before that.',
+      )
+      .option('--since <time>', 'show the history since a time, e.g. 1h or 2026-01-31T10:00:00')
+      .option('--tasks', 'with --since: also show each task of the services, including ended ones')
+      .option('--nodes', 'with --since: show nodes instead; arguments are nodes (default: all)')
+      .option('--recommend', 'propose reservations and limits for services from their history')
       .option('--no-stream', 'disable streaming and only print the first result')
       .option('--sort-by <column>', 'sort order: name, cpu or memory; highest usage first', 'name')
       .option('--no-trunc', 'do not truncate output');
@@ -41,11 +51,24 @@ export const command: CommandModule = {
       'tsctl stats',
       'tsctl stats web db.1',
       'tsctl stats --sort-by cpu',
+      'tsctl stats --since 1h',
+      'tsctl stats --since 24h --tasks web',
+      'tsctl stats --since 12h --nodes',
+      'tsctl stats --recommend web',
       "tsctl stats --no-stream --format '{{.Name}} {{.CPUPerc}}'",
     ]);
     command.action(async (refs: readonly string[], options: Options) => {
       formatOf(options.format, listFormats);
       parseChoice('--sort-by', options.sortBy, statsOrders);
+      requireCompatible(options);
+      if (options.recommend === true) {
+        const { printRecommendations } = await import('../stats/print-recommendations.ts');
+        return printRecommendations(cli, refs, options, command.optsWithGlobals());
+      }
+      if (options.since !== undefined) {
+        const { printHistory } = await import('../stats/print-history.ts');
+        return printHistory(cli, refs, options);
+      }
       const connection = await cli.connect();
       const display = await displayFor(cli, options);
       let before = await read(connection, refs);
@@ -66,6 +89,15 @@ export const command: CommandModule = {
     });
   },
 };
+
+function requireCompatible({ since, tasks, nodes, recommend }: Options): void {
+  if (tasks === true && nodes === true)
+    throw new UsageError('--tasks and --nodes cannot be used together');
+  if (tasks !== true && nodes !== true) return;
+  const flag = tasks === true ? '--tasks' : '--nodes';
+  if (recommend === true) throw new UsageError(`--recommend is for services: omit ${flag}`);
+  if (since === undefined) throw new UsageError(`${flag} shows history: add e.g. --since 1h`);
+}
 
 const read = (connection: Connection, refs: readonly string[]): Promise<GetTaskStatsResponse> =>
   connection.call(ControlService.getTaskStats, { refs });
@@ -96,7 +128,7 @@ function plainDisplay(cli: Cli, options: Options): Display {
   return {
     warn,
     show({ tasks, errors }, before) {
-      warn(linesOf(errors));
+      warn(nodeErrorLines(errors));
       printStats(cli, options, usagesOf(tasks, before));
     },
   };
@@ -118,19 +150,10 @@ function liveDisplay(cli: Cli, options: Options, streams: StandardStreams): Disp
       const columns = streams.size().columns - 1;
       const own = { ...cli, terminal: { ...terminal, columns, out } };
       printStats(own, options, usagesOf(tasks, before));
-      draw([...linesOf(errors), ...text.trimEnd().split('\n')]);
+      draw([...nodeErrorLines(errors), ...text.trimEnd().split('\n')]);
     },
   };
 }
-
-const hostsMax = 3;
-
-/** One line for all nodes with the same problem. */
-const linesOf = (errors: Readonly<Record<string, string>>): readonly string[] =>
-  [...Map.groupBy(Object.keys(errors).toSorted(), (host) => errors[host])].map(
-    ([error, hosts]) =>
-      `${hosts.length > hostsMax ? `${hosts.length} nodes` : hosts.join(', ')}: ${error}`,
-  );
 
 const unknown = '--';
 const percent = (value: number | undefined): string =>

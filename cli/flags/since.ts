@@ -3,7 +3,7 @@ import { UsageError } from '#lib';
 import { parseDuration } from '#spec/scalars/duration';
 
 /** Milliseconds since the epoch from "10m" (ago), "2026-01-31T10:00:00Z" or a Unix time in seconds. */
-export function parseSince(flag: string, text: string, clock: Clock): number {
+export function parseSince(flag: string, text: string, clock: Pick<Clock, 'now'>): number {
   if (/^\d+(?:\.\d+)?[a-zµ]/.test(text))
     return Math.max(0, clock.now() - parseDuration(flag, text));
   if (/^\d{9,11}(?:\.\d+)?$/.test(text)) return Math.round(Number(text) * 1000);

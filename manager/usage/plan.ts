@@ -1,7 +1,7 @@
 /** Which steps a request for history covers, and which nodes have them. Pure. */
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
-import { coarseUsage, fineUsage } from '#proto';
+import { NodeState, coarseUsage, fineUsage } from '#proto';
 import type { GetUsageHistoryRequest, Node, Service, Task } from '#proto';
 import { ingressSpecOf, isIngressNode, routedServices } from '../ingress/routes.ts';
 import { findNode, findScope } from '../objects/refs.ts';
@@ -63,6 +63,9 @@ function windowOf(durationMs: Ms, nowMs: Ms): Window {
   return { startMs: (end - steps) * stepMs, stepMs, steps };
 }
 
+const wasDown = ({ status }: Node, { startMs }: Window): boolean =>
+  status?.state === NodeState.DOWN && status.changedAtMs < startMs;
+
 function requireCount(count: number, { steps }: Window): void {
   const countMax = Math.min(subjectsMax, Math.floor(valuesMax / steps));
   if (count > countMax)
@@ -95,7 +98,7 @@ export function planHistory(
   const scopes = refs.map((ref) => findScope(tx, ref));
   const hasServices = scopes.some(({ service }) => service !== undefined);
   const isPartial = hasServices && tx.count('node') > allNodesAskedMax;
-  const all = hasServices ? [...tx.list('node')] : [];
+  const all = hasServices ? [...tx.list('node')].filter((node) => !wasDown(node, window)) : [];
   const ingressSpec = ingressSpecOf(tx);
   const ingress = all.filter((node) => isIngressNode(node, ingressSpec)).slice(0, allNodesAskedMax);
   const routed = new Set(hasServices ? [...routedServices(tx)].map(({ id }) => id) : []);
@@ -110,7 +113,7 @@ export function planHistory(
     const hasRoutes = routed.has(service.id);
     subjects.set(service.id, { service, hasRoutes, nodeIds });
     const known = [...nodeIds].flatMap((id) => tx.get('node', id) ?? []);
-    for (const node of isPartial ? [...known, ...(hasRoutes ? ingress : [])] : all)
+    for (const node of [...known, ...(isPartial ? (hasRoutes ? ingress : []) : all)])
       partOf(node).serviceIds.add(service.id);
   }
   for (const node of isAllNodes ? tx.list('node') : nodeRefs.map((ref) => findNode(tx, ref))) {

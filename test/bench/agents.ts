@@ -1,7 +1,8 @@
 /**
  * `make bench ONLY=agents [AGENTS=10000 TASKS=100000]`: one real leader (a process of `tesserad`: TLS, Raft, an
  * encrypted log on disk) pinned to one CPU, and thousands of lean agents in another process, each joined
- * with the token and connected with its own certificate. Places all tasks, then watches the heartbeats.
+ * with the token and connected with its own certificate. Places all tasks, then watches the heartbeats, and
+ * last asks for the usage history of a service.
  */
 import { execFile, fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -11,7 +12,7 @@ import { promisify } from 'node:util';
 import { Availability, ContainerSpec, ControlService, CreateServiceRequest } from '#proto';
 import { GetJoinTokensRequest, InitRequest, ListNodesRequest, LocalService } from '#proto';
 import { ReplicatedMode, ResourceRequirements, Resources, ServiceSpec, TaskSpec } from '#proto';
-import { UpdateNodeRequest } from '#proto';
+import { GetUsageHistoryRequest, UpdateNodeRequest, fineUsage } from '#proto';
 import { DaemonProcess } from '#test/_support/daemon-process';
 import { freePort } from '#test/_support/free-port';
 import { coresBetween, usageOf } from './agents/leader.ts';
@@ -169,6 +170,16 @@ async function measure(leader: DaemonProcess, fleet: Fleet, metricsPort: number)
     await new Promise((resolve) => setTimeout(resolve, steadyMs));
     return steadyMs;
   });
+  const unaskedRequests = fleet.report?.counts.usageRequests ?? 0;
+  let silentNodes = 0;
+  const asking = await phase('an hour of usage of one service', async () => {
+    const startedAt = performance.now();
+    const { durationMs } = fineUsage;
+    const request = GetUsageHistoryRequest.create({ refs: [specOf(0).name], durationMs });
+    const { errors } = await leader.call(ControlService.getUsageHistory, request, phaseDeadlineMs);
+    silentNodes = Object.keys(errors).length;
+    return performance.now() - startedAt;
+  });
   const { broken = 0, lastError = '' } = fleet.report?.counts ?? {};
   if (broken > 0) console.log(`  ${broken} sessions failed and were reopened: ${lastError}`);
   const residentMib = Math.max(
@@ -205,6 +216,16 @@ async function measure(leader: DaemonProcess, fleet: Fleet, metricsPort: number)
     row('longest stall while opening sessions', 'ms', opening.after.stallMs),
     row('longest stall while placing tasks', 'ms', placing.after.stallMs, 100),
     row('longest stall in steady state', 'ms', steady.after.stallMs, 100),
+    row('requests for usage while no client asks', '', unaskedRequests, 0),
+    row('an hour of usage of one service', 's', asking.ms / 1000),
+    row(
+      'CPU time of the leader for the usage',
+      's',
+      asking.after.cpuSeconds - asking.before.cpuSeconds,
+    ),
+    row('memory of the leader after the usage', 'MiB', asking.after.residentMib),
+    row('longest stall while collecting the usage', 'ms', asking.after.stallMs),
+    row('nodes missing from the usage', '', silentNodes),
     row('failed sessions', '', broken),
   ];
 }

@@ -1,7 +1,8 @@
 /**
  * CPU time and memory of the daemons on three idle hosts, one of them a manager: without services, compared with Docker
  * Swarm, then with 100 services of one task each. Memory is the resident set (RSS), since a host runs one daemon; for
- * shims, which share pages, it is the proportional set (PSS).
+ * shims, which share pages, it is the proportional set (PSS). Last comes the cost of sampling the usage of 30 of these tasks,
+ * which `PART=sampling` measures alone.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { initPid } from '#cli/lab/host-io';
@@ -10,6 +11,7 @@ import { Lab } from '#test/_support/lab';
 import { poll } from '#test/_support/poll';
 import { mountNamespaceOf, processesIn } from './idle/processes.ts';
 import type { Process } from './idle/processes.ts';
+import { measureSampling, sampledTasks } from './idle/sampling.ts';
 import { startSwarm, swarmIsInstalled } from './peers/swarm.ts';
 import type { Row } from './row.ts';
 
@@ -97,11 +99,11 @@ function rowsOf(ours: Hosts, theirs: Hosts, where: string, growth: number): Row[
   return rows;
 }
 
-async function startServices(lab: Lab): Promise<void> {
-  await mapBounded(services, 4, (name) =>
+async function startServices(lab: Lab, names: readonly string[]): Promise<void> {
+  await mapBounded(names, 4, (name) =>
     lab.tsctl(['service', 'create', '-d', '--name', name, image, ...program]),
   );
-  await poll('all tasks run', async () => (await lab.running()).length === services.length, {
+  await poll('all tasks run', async () => (await lab.running()).length === names.length, {
     everyMs: 1_000,
     deadlineMs: 300_000,
   });
@@ -123,6 +125,10 @@ async function measurePeer(): Promise<Hosts> {
 export async function bench(): Promise<Row[]> {
   const lab = await Lab.up(labName, 3, 1);
   try {
+    if (process.env['PART'] === 'sampling') {
+      await startServices(lab, services.slice(0, sampledTasks));
+      return await measureSampling(await lab.running());
+    }
     const namespaces = [1, 2, 3].map((host) => mountNamespaceOf(initPid(labName, host) ?? 0));
     const measureOurs = async (): Promise<Hosts> => {
       await delay(settleMs);
@@ -130,10 +136,11 @@ export async function bench(): Promise<Row[]> {
     };
     const ours = await measureOurs();
     const theirs = await measurePeer();
-    await startServices(lab);
+    await startServices(lab, services);
     return [
       ...rowsOf(ours, theirs, 'no service', 1),
       ...rowsOf(await measureOurs(), [], `${services.length} services`, growthMax),
+      ...(await measureSampling(await lab.running())),
     ];
   } finally {
     await lab.close();

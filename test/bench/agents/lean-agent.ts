@@ -4,11 +4,13 @@
  */
 import tls from 'node:tls';
 import type { TLSSocket } from 'node:tls';
+import { Channels } from '#daemon/tls/manager-channels-io';
 import { managerServerName } from '#manager/ca/signer';
 import { AgentHello, AgentMessage, Heartbeat, ManagerMessage, NodeDescription } from '#proto';
 import { FrameReader, Resources, StatusBatch, TaskState, TaskStatus } from '#proto';
 import { HeldImage, HeldImages, TaskStatusUpdate, frameOf, sessionProtocol } from '#proto';
-import type { Assignments, Task } from '#proto';
+import type { Assignments, Task, WorkRequest } from '#proto';
+import { answerUsage } from './usage-answer.ts';
 
 /** Tasks that arrive within this time are reported as RUNNING in one batch, as by an agent's outbox. */
 const startMs = 50;
@@ -42,6 +44,8 @@ export class FleetCounts {
   /** Tasks whose RUNNING a manager has acknowledged as durable. */
   running = 0;
   heartbeats = 0;
+  /** Requests for samples of usage. */
+  usageRequests = 0;
   lastError = '';
 }
 
@@ -50,6 +54,9 @@ export class LeanAgent {
   readonly #context: tls.SecureContext;
   readonly #counts: FleetCounts;
   readonly #identity: LeanIdentity;
+  readonly #rootPem: Uint8Array;
+  /** Opened for the first request, as by a real agent. */
+  #channels: Channels | undefined;
   /** Desired state by task. */
   readonly #known = new Map<string, TaskState>();
   /** Tasks that are durably RUNNING. */
@@ -65,6 +72,7 @@ export class LeanAgent {
     this.#port = port;
     this.#counts = counts;
     this.#identity = identity;
+    this.#rootPem = rootPem;
     this.#context = tls.createSecureContext({
       ca: Buffer.from(rootPem),
       key: Buffer.from(identity.keyPem),
@@ -144,6 +152,9 @@ export class LeanAgent {
       case 'heartbeat':
         this.#counts.heartbeats++;
         return;
+      case 'work':
+        this.#serve(body.work);
+        return;
       case 'end':
         this.#blame(body.end.message);
         this.#socket?.destroy();
@@ -151,6 +162,14 @@ export class LeanAgent {
       default:
         return;
     }
+  }
+
+  #serve({ id, kind }: WorkRequest): void {
+    if (kind?.kind === 'readUsage' || kind?.kind === 'readRecentUsage')
+      this.#counts.usageRequests++;
+    if (kind?.kind !== 'readUsage') return;
+    this.#channels ??= new Channels({ ...this.#identity, rootPem: this.#rootPem });
+    answerUsage(this.#channels.channelFor(`127.0.0.1:${this.#port}`), id, kind.readUsage);
   }
 
   #beat(): void {

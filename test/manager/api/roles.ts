@@ -25,6 +25,8 @@ import {
   TaskSpec,
   TaskState,
   TaskStats,
+  UsageKind,
+  UsageSeries,
   TaskStatus,
   UpdateState,
   UpdateStatus,
@@ -158,6 +160,12 @@ async function twoStacks(options: TestControlOptions = {}) {
         stream.say({ kind: 'images', images: NodeImages.create({ images }) });
       if (kind?.kind === 'logs')
         for (const id of kind.logs.taskIds) stream.line(id, `${id.slice(0, -21)}-output`);
+      if (kind?.kind === 'readUsage') {
+        const series = [
+          UsageSeries.create({ kind: UsageKind.TASK, id: 'zebra1', serviceId: 'zebra' }),
+        ];
+        stream.say({ kind: 'nodeUsage', nodeUsage: { series, isSampled: [] } });
+      }
       if (kind?.kind === 'readStats') {
         const tasks = kind.readStats.taskIds.map((taskId) => TaskStats.create({ taskId }));
         stream.say({ kind: 'nodeTaskStats', nodeTaskStats: { tasks } });

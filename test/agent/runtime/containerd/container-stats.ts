@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import { containerStats } from '#agent/runtime/containerd/container-stats-io';
+import {
+  containerStats,
+  containerUsage,
+  hostUsage,
+} from '#agent/runtime/containerd/container-stats-io';
 
 const group = '/tessera/t1.main';
 const device = (name: string, received: number, sent: number): string =>
@@ -50,15 +54,16 @@ function host(t: ExecutionContext, files: Readonly<Record<string, string>>) {
     symlinkSync(namespace, join(root, 'proc', process, 'ns/net'));
   }
   const roots = { cgroups: join(root, 'cgroups'), processes: join(root, 'proc') };
-  return { write, read: (pid: number) => containerStats(group, pid, roots) };
+  return { write, roots, read: (pid: number) => containerStats(group, pid, roots) };
 }
 
 for (const [version, files] of Object.entries(versions)) {
   test(`the usage of a container is read with cgroup ${version}`, (t) => {
-    const { read, write } = host(t, files);
+    const { read, write, roots } = host(t, files);
     const used = { cpuUs: 2_500, memoryBytes: 600, memoryLimitBytes: 5_000, processes: 3 };
     const io = { readBytes: 11, writtenBytes: 22 };
     t.deepEqual(read(7), { ...used, ...io, receivedBytes: 305, sentBytes: 46 });
+    t.deepEqual(containerUsage(group, roots), { cpuUs: 2_500, memoryBytes: 600 });
     t.like(read(8), { receivedBytes: 0, sentBytes: 0 }, 'on the network of the host');
     t.like(read(9), { ...used, receivedBytes: 0 }, 'its process has just ended');
     const [limit = ''] = Object.keys(files).filter((path) => /memory\.(?:max|limit)/.test(path));
@@ -74,3 +79,11 @@ for (const [version, files] of Object.entries(versions)) {
     t.like(read(7), { cpuUs: 2_500, memoryBytes: 0, memoryLimitBytes: undefined, readBytes: 0 });
   });
 }
+
+test("the host's usage leaves out idle, waiting and stolen time, and reclaimable memory", (t) => {
+  const { write, roots } = host(t, {});
+  t.is(hostUsage(roots), undefined);
+  write('proc/stat', 'cpu  1 2 4 8 16 32 64 128 256 512\ncpu0 1 1 1 1 1 1 1 1 1 1\n');
+  write('proc/meminfo', 'MemTotal:    900 kB\nMemFree:   100 kB\nMemAvailable:   600 kB\n');
+  t.deepEqual(hostUsage(roots), { cpuUs: 1_030_000, memoryBytes: 300 * 1024 });
+});
