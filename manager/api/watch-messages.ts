@@ -1,6 +1,7 @@
 import { Pacer, assertNever } from '#lib';
 import type { Clock } from '#lib';
 import {
+  Alert,
   Config,
   Network,
   Node,
@@ -85,6 +86,8 @@ function sizeOf(object: WatchObject): number {
       return Config.encode(object.config).length;
     case 'volume':
       return Volume.encode(object.volume).length;
+    case 'alert':
+      return Alert.encode(object.alert).length;
     default:
       return assertNever(object);
   }

@@ -45,7 +45,7 @@ function stackOf(store: Store, change: StoreEvent): string {
     case 'volume':
       return change.object.spec?.labels[stackLabel] ?? '';
     default:
-      return '';
+      return 'stack' in change.object ? change.object.stack : '';
   }
 }
 

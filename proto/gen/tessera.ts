@@ -9810,6 +9810,7 @@ export interface WatchEvent {
     | { readonly kind: 'secret'; readonly secret: Secret }
     | { readonly kind: 'config'; readonly config: Config }
     | { readonly kind: 'volume'; readonly volume: Volume }
+    | { readonly kind: 'alert'; readonly alert: Alert }
     | undefined;
 }
 export const WatchEvent: MessageCodec<WatchEvent> = {
@@ -9823,6 +9824,7 @@ export const WatchEvent: MessageCodec<WatchEvent> = {
     { name: 'secret', number: 160, type: 'object', shape: 'one', oneof: 'object', message: (): MessageCodec<never> => Secret as MessageCodec<never> },
     { name: 'config', number: 161, type: 'object', shape: 'one', oneof: 'object', message: (): MessageCodec<never> => Config as MessageCodec<never> },
     { name: 'volume', number: 162, type: 'object', shape: 'one', oneof: 'object', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+    { name: 'alert', number: 210, type: 'object', shape: 'one', oneof: 'object', message: (): MessageCodec<never> => Alert as MessageCodec<never> },
     { name: 'previous', number: 163, type: 'object', shape: 'one', message: (): MessageCodec<never> => WatchEvent as MessageCodec<never> },
   ],
   create(init) {
@@ -9852,6 +9854,9 @@ export const WatchEvent: MessageCodec<WatchEvent> = {
         break;
       case 'volume':
         Volume.write(m.object.volume, w.uint32(1298).fork()).ldelim();
+        break;
+      case 'alert':
+        Alert.write(m.object.alert, w.uint32(1682).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -9889,6 +9894,9 @@ export const WatchEvent: MessageCodec<WatchEvent> = {
           break;
         case 162:
           m.object = { kind: 'volume', volume: Volume.read(r, r.uint32() + r.pos) };
+          break;
+        case 210:
+          m.object = { kind: 'alert', alert: Alert.read(r, r.uint32() + r.pos) };
           break;
         case 163:
           m.previous = WatchEvent.read(r, r.uint32() + r.pos);

@@ -1,5 +1,7 @@
 /** Converts changes to cluster objects into events in the style of `docker events`. Has no side effects. */
 import {
+  AlertSeverityNames,
+  AlertStateNames,
   AvailabilityNames,
   HealthStateNames,
   NetworkSpec,
@@ -18,7 +20,17 @@ import {
   toJson,
 } from '#proto';
 import { canaryText } from '../service/canary-text.ts';
-import type { Config, MessageCodec, Node, Secret, Service, Task, Volume, WatchEvent } from '#proto';
+import type {
+  Alert,
+  Config,
+  MessageCodec,
+  Node,
+  Secret,
+  Service,
+  Task,
+  Volume,
+  WatchEvent,
+} from '#proto';
 
 export const eventTypes = [
   'config',
@@ -28,6 +40,7 @@ export const eventTypes = [
   'service',
   'task',
   'volume',
+  'alert',
 ] as const;
 export type EventType = (typeof eventTypes)[number];
 
@@ -131,7 +144,7 @@ const fileView = ({ id, spec, revision }: Secret | Config): View => ({
   fields: { revision: String(revision) },
 });
 
-function viewOf(object: Exclude<WatchObject, { readonly kind: 'task' }>): View {
+function viewOf(object: Exclude<WatchObject, { readonly kind: 'task' | 'alert' }>): View {
   switch (object.kind) {
     case 'node':
       return nodeView(object.node);
@@ -220,6 +233,23 @@ function taskEvents(kind: number, task: Task, old: Task | undefined, atMs: numbe
   }));
 }
 
+/** One when it fires, and one when it is resolved. Its cause is left out: it may quote the output of a task. */
+function alertEvents(alert: Alert, old: Alert | undefined, atMs: number): ClusterEvent[] {
+  const { id, kind, state, severity, summary, object } = alert;
+  if (state === old?.state) return [];
+  const { type = '', id: objectId = '', name = '' } = object ?? {};
+  const fields = { name: kind, severity: word(AlertSeverityNames, severity), summary };
+  return [
+    {
+      ...{ type: 'alert', action: word(AlertStateNames, state), id, atMs },
+      attributes: withoutEmpty({ ...fields, object: `${type} ${name}`.trim() }),
+      serviceId: type === 'service' ? objectId : '',
+      serviceName: type === 'service' ? name : '',
+      nodeId: type === 'node' ? objectId : '',
+    },
+  ];
+}
+
 const isReplaced = (object: WatchObject): boolean =>
   (object.kind === 'secret' && object.secret.isReplaced) ||
   (object.kind === 'config' && object.config.isReplaced);
@@ -235,8 +265,12 @@ export function eventsOf({ kind, object, previous }: WatchEvent, atMs: number): 
   const old = previous?.object;
   if (object.kind === 'task')
     return taskEvents(kind, object.task, old?.kind === 'task' ? old.task : undefined, atMs);
+  if (object.kind === 'alert') {
+    const before = old?.kind === 'alert' ? old.alert : undefined;
+    return kind === WatchEventKind.REMOVE ? [] : alertEvents(object.alert, before, atMs);
+  }
   const next = viewOf(object);
-  const before = old === undefined || old.kind === 'task' ? undefined : viewOf(old);
+  const before = old?.kind === object.kind ? viewOf(old) : undefined;
   const isUpdate = kind === WatchEventKind.UPDATE && before !== undefined;
   const changes = isUpdate ? changesOf(before.fields, next.fields) : withoutEmpty(next.fields);
   if (isUpdate && Object.keys(changes).length === 0 && hasSameRest(before, next)) return [];
@@ -245,7 +279,12 @@ export function eventsOf({ kind, object, previous }: WatchEvent, atMs: number): 
   return [
     {
       ...{ type: object.kind, action: action ?? 'update', id, atMs },
-      ...{ serviceId, serviceName, nodeId, attributes: { ...changes, name } },
+      ...{
+        serviceId,
+        serviceName,
+        nodeId,
+        attributes: { ...changes, name },
+      },
     },
   ];
 }

@@ -7,6 +7,7 @@ import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
 import type { Random } from '#lib';
 import { Manager, storeVersion } from '#manager';
 import type { CertificateSigner, ManagerTransport } from '#manager';
+import type { HistoryPeer } from '#manager/history/index';
 import type { MembershipClient } from '#manager/replication/join-group';
 import type { LoopDependencies, LoopFactories } from '#manager/loops/leader-loops';
 import { Cluster, ClusterSpec, Node, NodeRole, NodeSpec, NodeStatus, RootCa } from '#proto';
@@ -15,7 +16,14 @@ import { RaftJoinRequest, RaftLeaveRequest, SnapshotChunk } from '#proto';
 import { toSnapshotHeader, toWire } from '#manager/replication/raft-wire';
 import type { MemberAddress } from '#manager/replication/raft-wire';
 import { memoryDisk } from 'raft-ts';
-import type { MemberId, MemoryDisk, RaftMessage, RaftNodeOptions, SnapshotMeta } from 'raft-ts';
+import type {
+  Disk,
+  MemberId,
+  MemoryDisk,
+  RaftMessage,
+  RaftNodeOptions,
+  SnapshotMeta,
+} from 'raft-ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export const clusterId = 'cluster-1';
@@ -32,6 +40,8 @@ export interface ManagerWorldOptions {
   readonly raft?: RaftNodeOptions;
   /** One way, milliseconds; default 1. */
   readonly latencyMs?: number;
+  /** Managers keep a history, on the disk `history`. */
+  readonly hasHistory?: boolean;
   readonly loops?: (basics: LoopDependencies) => LoopFactories;
 }
 
@@ -44,10 +54,12 @@ interface BootOptions {
   readonly storeVersion?: number;
 }
 
+type DiskName = 'member' | 'raft' | 'history';
+
 interface Host {
   readonly nodeId: string;
   address: string;
-  readonly disks: Map<'member' | 'raft', MemoryDisk>;
+  readonly disks: Map<DiskName, MemoryDisk>;
   manager: Manager | undefined;
   /** As in BootOptions. */
   storeVersion: number;
@@ -73,8 +85,9 @@ export class ManagerWorld {
   host(nodeId: string): Host {
     let host = this.#hosts.get(nodeId);
     if (host === undefined) {
-      const disks = new Map<'member' | 'raft', MemoryDisk>();
+      const disks = new Map<DiskName, MemoryDisk>();
       for (const name of ['member', 'raft'] as const) disks.set(name, memoryDisk());
+      if (this.#options.hasHistory === true) disks.set('history', memoryDisk());
       host = {
         nodeId,
         address: `${nodeId}:7377`,
@@ -110,7 +123,9 @@ export class ManagerWorld {
     host.incarnation++;
     host.storeVersion = how.storeVersion ?? storeVersion;
     const random = this.random.fork(`${nodeId}/${this.clock.eventCount}`);
+    const disk = historyDiskOf(host);
     const manager = new Manager({
+      ...(disk && { historyPorts: { disk, peer: (address) => this.#historyPeer(host, address) } }),
       nodeId,
       clusterId,
       address: host.address,
@@ -256,6 +271,22 @@ export class ManagerWorld {
     };
   }
 
+  #historyPeer(from: Host, address: string): HistoryPeer {
+    const context = this.#context(from);
+    const peer = async (): Promise<NonNullable<Manager['handlers']['history']>> => {
+      await this.clock.wait(this.#delay());
+      const handlers = this.#reachable(from, address)?.manager?.handlers.history;
+      if (handlers === undefined) throw new ClusterError('UNAVAILABLE', 'no manager responds');
+      return handlers;
+    };
+    return {
+      getEventSegment: async (request) => (await peer()).getEventSegment(request, context),
+      listTaskOutputs: async (request) => (await peer()).listTaskOutputs(request, context),
+      getTaskOutput: async (request) => (await peer()).getTaskOutput(request, context),
+      putTaskOutput: async (request) => (await peer()).putTaskOutput(request, context),
+    };
+  }
+
   /** Calls through the simulated network, forwarded to the leader by any manager. */
   #client(from: Host): MembershipClient {
     const ask = async <T>(address: string, call: (leader: Manager) => Promise<T>): Promise<T> => {
@@ -293,6 +324,14 @@ export class ManagerWorld {
         ),
     };
   }
+}
+
+/** A crashed manager is still stopped, which saves its history: that must not reach the disk. */
+function historyDiskOf(host: Host): Disk | undefined {
+  const { incarnation } = host;
+  const disk = host.disks.get('history');
+  const live = (): Disk => (disk && host.incarnation === incarnation ? disk : memoryDisk());
+  return disk && new Proxy(disk, { get: (_disk, name: keyof Disk) => live()[name].bind(live()) });
 }
 
 async function* snapshotParts(

@@ -1,6 +1,15 @@
 import test from 'ava';
 import { ClusterError } from '#lib';
 import {
+  Alert,
+  AlertObject,
+  AlertState,
+  AutoscaleSpec,
+  AutoscaleStatus,
+  EventGap,
+  EventGapReason,
+  ListEventsResponse,
+  RecordedEvent,
   ContainerStatus,
   ControlService,
   HealthFailure,
@@ -149,7 +158,71 @@ test('events as JSON has one object per line, like docker', async (t) => {
   });
 });
 
-test('events warns when earlier ones are no longer kept', async (t) => {
+test('events shows changes by the autoscaler with their reason, and alerts without their cause', async (t) => {
+  const spec = aSpec({ autoscale: AutoscaleSpec.create({ min: 1, max: 9 }) });
+  const scaled = (replicas: number, reason: string): WatchObject => {
+    const autoscaleStatus = AutoscaleStatus.create({ replicas, reason, changedAtMs: replicas });
+    return { kind: 'service', service: Service.create({ id: 's1', spec, autoscaleStatus }) };
+  };
+  const object = AlertObject.create({ type: 'service', id: 's1', name: 'web' });
+  const fields = { id: 'a1', kind: 'crash-loop', object, summary: 'web fails', cause: 'output' };
+  const alert = (state: AlertState): WatchObject => ({
+    kind: 'alert',
+    alert: Alert.create({ ...fields, state }),
+  });
+  const { FIRING, RESOLVED } = AlertState;
+  const daemon = daemonWith([
+    change(UPDATE, scaled(4, 'cpu is at 80%'), scaled(2, 'earlier')),
+    change(CREATE, alert(FIRING)),
+    change(UPDATE, alert(FIRING), alert(FIRING)),
+    change(UPDATE, alert(RESOLVED), alert(FIRING)),
+    change(REMOVE, alert(RESOLVED)),
+  ]);
+  const { out } = await tsctl(daemon, [...past, '--filter', 'service=web']);
+  const attributes = '(name=crash-loop, object=service web, severity=warning, summary=web fails)';
+  t.deepEqual(out.trimEnd().replace(/^\S+ /gm, '').split('\n'), [
+    'service update s1 (autoscale.new=cpu is at 80%, autoscale.old=earlier, name=web, replicas.new=4, replicas.old=2)',
+    `alert firing a1 ${attributes}`,
+    `alert resolved a1 ${attributes}`,
+  ]);
+});
+
+test('events reads what is older than the watch from the history, and names each gap once', async (t) => {
+  const gaps = [EventGap.create({ reason: EventGapReason.TOO_MANY, fromMs: 0, toMs: 1000 })];
+  const daemon = daemonWith(changes.slice(0, 1), startMs - 90_000).on(
+    ControlService.listEvents,
+    ({ afterVersion, beforeVersion }) => {
+      const id = `after-${afterVersion}-before-${beforeVersion}`;
+      const events = [RecordedEvent.create({ type: 'task', id })];
+      return ListEventsResponse.create({ events, gaps, nextVersion: afterVersion === 0 ? 1 : 0 });
+    },
+  );
+  const { out, err } = await tsctl(daemon, [...past, '--format', '{{.Actor.ID}}']);
+  t.is(out, 'after-0-before-2\nafter-1-before-2\ns1\n');
+  t.is(
+    err,
+    'warning: only some events from 1970-01-01T00:00:00.000Z to 1970-01-01T00:00:01.000Z were recorded, because there were too many\n',
+  );
+});
+
+test('events reads from the history what it has missed while it was disconnected', async (t) => {
+  let watches = 0;
+  const daemon = new FakeDaemon()
+    .on(ControlService.watch, function* () {
+      if (++watches === 2) throw new ClusterError('VERSION_COMPACTED', 'too old');
+      yield WatchResponse.create({ version: 10 * watches });
+      throw watches === 1 ? new ClusterError('UNAVAILABLE', 'lost') : ended;
+    })
+    .on(ControlService.listEvents, ({ afterVersion, beforeVersion }) => {
+      const events = [RecordedEvent.create({ id: `${afterVersion}-${beforeVersion}` })];
+      return ListEventsResponse.create({ events });
+    });
+  const { out, err } = await tsctl(daemon, ['events', '--format', '{{.Actor.ID}}']);
+  t.is(out, '10-31\n');
+  t.notRegex(err, /warning/);
+});
+
+test('events warns when a leader without a history no longer has earlier ones', async (t) => {
   const { err } = await tsctl(daemonWith([], startMs - 5_000), past);
   t.is(
     err,
@@ -175,7 +248,10 @@ test('events resumes where it left off when a manager is lost, and reports a gap
     const events = [change(CREATE, web(asked.length))];
     if (asked.length < 3) yield WatchResponse.create({ version: asked.length, atMs: 0 });
     if (asked.length === 3) throw new ClusterError('VERSION_COMPACTED', 'too old');
-    if (asked.length === 4) throw ended;
+    if (asked.length === 4) {
+      yield WatchResponse.create({ version: 30 });
+      throw ended;
+    }
     yield WatchResponse.create({ version: 10 * asked.length, atMs: startMs, events });
     throw new ClusterError('UNAVAILABLE', 'the connection was lost');
   });

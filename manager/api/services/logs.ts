@@ -5,6 +5,7 @@ import { abortWith } from '../../agent-requests/index.ts';
 import type { Channel } from '../../agent-requests/index.ts';
 import { LogReader } from './log-reader.ts';
 import type { LogScope } from './log-reader.ts';
+import { withSavedOutputs } from './saved-output.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findScope } from '../../objects/refs.ts';
 
@@ -50,7 +51,7 @@ export function logHandlers(options: ControlOptions): Pick<ControlHandlers, 'ser
       try {
         reader.ask(tasks);
         if (!log.follow || scope.taskId !== '') reader.complete();
-        yield* reader.out;
+        yield* withSavedOutputs(options, scope, log, reader.out);
       } finally {
         subscription.cancel();
         reader.out.abort();

@@ -156,6 +156,7 @@ function toServiceEvent({ kind, object }: WatchEvent): readonly WatchedEvent[] {
     case 'secret':
     case 'config':
     case 'volume':
+    case 'alert':
     case undefined:
       return [];
     default:
