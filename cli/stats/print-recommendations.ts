@@ -38,7 +38,8 @@ function flagsOf({ spec, proposed }: Advice): readonly string[] {
   const { memorySwapBytes = -1, limits: current } = spec.task?.resources ?? {};
   const totalBytes = limits.memoryBytes + memorySwapBytes - (current?.memoryBytes ?? 0);
   return [
-    ...['--reserve-cpu', String(reservations.cpus), '--limit-cpu', String(limits.cpus)],
+    ...(reservations.cpus === undefined ? [] : ['--reserve-cpu', String(reservations.cpus)]),
+    ...(limits.cpus === undefined ? [] : ['--limit-cpu', String(limits.cpus)]),
     ...['--reserve-memory', sizeFlag(reservations.memoryBytes)],
     ...['--limit-memory', sizeFlag(limits.memoryBytes)],
     ...(memorySwapBytes > 0 ? ['--memory-swap', sizeFlag(totalBytes)] : []),
@@ -85,7 +86,8 @@ function tableOf({ spec, observed }: Advice, proposed: Recommendation): readonly
   const row = (label: string, of: keyof Amounts, text: (value: number) => string): string[] => {
     const change = (side: keyof Recommendation): string => {
       const before = amountsOf(current?.[side])[of];
-      return `${before === 0 ? 'none' : text(before)} → ${text(proposed[side][of])}`;
+      const [now, after] = [before === 0 ? 'none' : text(before), proposed[side][of]];
+      return after === undefined || text(after) === now ? now : `${now} → ${text(after)}`;
     };
     const measured = [observed.usual, observed.peak].map((amounts) =>
       observed.historyMs === 0 ? '--' : text(amounts[of]),

@@ -27,9 +27,12 @@ export interface Observed {
   readonly oomLimitBytes: number;
 }
 
+/** Without CPUs if only kills are known. */
+type Proposed = Partial<Amounts> & Pick<Amounts, 'memoryBytes'>;
+
 export interface Recommendation {
-  readonly reservations: Amounts;
-  readonly limits: Amounts;
+  readonly reservations: Proposed;
+  readonly limits: Proposed;
 }
 
 /** Less history says nothing beyond how the tasks start. */
@@ -90,8 +93,12 @@ export function recommend(observed: Observed): Recommendation | undefined {
     cpus: peak.cpus * cpuLimitMargin,
     memoryBytes: Math.max(peak.memoryBytes, neededBytes) * memoryLimitMargin,
   };
+  const proposed = (amounts: Amounts, min: Amounts): Proposed => {
+    const { cpus, memoryBytes } = roundedUp(amounts, min);
+    return historyMs < historyMinMs ? { memoryBytes } : { cpus, memoryBytes };
+  };
   return {
-    reservations: roundedUp(reservations, reservationMin),
-    limits: roundedUp(limits, limitMin),
+    reservations: proposed(reservations, reservationMin),
+    limits: proposed(limits, limitMin),
   };
 }

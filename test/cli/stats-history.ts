@@ -170,7 +170,8 @@ test('kills raise the memory above the old limit without any sample, in flags th
     const { out } = await run('stats', '--recommend', '--format', 'json');
     const [{ flags, notes }] = JSON.parse(out) as [{ flags: string[]; notes: string[] }];
     t.regex(notes.join(), /ran out of memory 3 times at a limit of up to/);
-    const value = (flag: string): string => flags[flags.indexOf(flag) + 1] ?? '';
+    const value = (flag: string): string =>
+      (flags.includes(flag) && flags[flags.indexOf(flag) + 1]) || '0';
     const side = (word: string) =>
       Resources.create({
         cpuNano: parseCpu('', value(`--${word}-cpu`)),
@@ -180,6 +181,6 @@ test('kills raise the memory above the old limit without any sample, in flags th
     validateRequirements({ reservations: side('reserve'), limits: side('limit'), memorySwapBytes });
     return flags.filter((_, at) => at % 2 === 1).join(' ');
   };
-  t.is(await flagsAfter(0, 64), '0.01 0.5 168m 248m 264m', '64 + 100 MiB, and half as much again');
+  t.is(await flagsAfter(0, 64), '168m 248m 264m', '64 + 100 MiB, and half as much again');
   t.is(await flagsAfter(288, 1_000), '0.23 1.6 1200m 1800m 1816m', '1000 MiB + 20 %');
 });
