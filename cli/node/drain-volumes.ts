@@ -1,9 +1,10 @@
 /** What a drain does with data: cluster volumes leave the node, and everything else stays behind. */
 import { hasCode } from '#lib';
-import { MountKind, NodeState, keepsEarlierData, mountText, writtenMountsOf } from '#proto';
-import type { Node, Task, Volume } from '#proto';
+import { NodeState, keepsEarlierData } from '#proto';
+import type { Node, Volume } from '#proto';
 import type { Connection } from '#client/connection';
-import { listTasks, taskName, listVolumes, nameOf } from '#client/lists';
+import { listTasks, listVolumes, nameOf } from '#client/lists';
+import { stayingLines } from '#client/staying-data';
 import { sortTasks } from '../service/task-list.ts';
 import { moveText } from '../volume/volumes.ts';
 import { isLeft, isWanted } from './drain-budgets.ts';
@@ -40,27 +41,6 @@ export function keptCopyLines(volumes: readonly Volume[], node: Node, host: stri
       (one) =>
         `the data that volume ${nameOf(one)} had before a loss or a restore stays on ${host}`,
     );
-}
-
-function stayingLines(task: Task, host: string): readonly string[] {
-  const name = taskName(task);
-  const mounts = writtenMountsOf(task.spec).filter(
-    ({ kind, isShared }) => kind === MountKind.VOLUME || (kind === MountKind.BIND && !isShared),
-  );
-  return [
-    ...mounts.map((mount) => {
-      const isVolume = mount.kind === MountKind.VOLUME;
-      const advice =
-        isVolume && !mount.source.includes('{{')
-          ? `: 'tsctl volume convert --node ${host} ${mount.source}' makes it follow`
-          : '';
-      return `${name} leaves its data in ${isVolume ? 'local ' : ''}${mountText(mount)} behind on ${host}${advice}`;
-    }),
-    ...(task.status?.imageVolumes ?? []).map(
-      (path) =>
-        `${name} loses its data in ${path}, a VOLUME of its image with nothing mounted on it`,
-    ),
-  ];
 }
 
 /** A line for each piece of data that does not follow its task. Call it before the drain stops the tasks. */

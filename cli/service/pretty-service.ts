@@ -10,7 +10,7 @@ import type {
   Service,
   UpdateConfig,
 } from '#proto';
-import { imageWithDigest } from './image-digest.ts';
+import { imageWithDigest } from '#spec/service/image-digest';
 import { jobSections, modeName } from './pretty-job.ts';
 import { networkSections } from './pretty-attachments.ts';
 import { section, word } from '../output/pretty-sections.ts';

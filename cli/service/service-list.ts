@@ -9,6 +9,7 @@ import { filtered, matchesLabel } from '../flags/filters.ts';
 import { addListFlags, collect } from '../flags/shared-flags.ts';
 import { printList } from '../output/list.ts';
 import type { ListOptions } from '../output/list.ts';
+import { publishedPorts } from '#spec/service/published-ports';
 import { boundAddress } from '#spec/service/bound-address';
 import { completedWord, modeName } from './pretty-job.ts';
 
@@ -90,12 +91,7 @@ export function serviceRow(
 }
 
 function portsOf(service: Service): string {
-  // Ingress ports as allocated by the cluster, if they have been.
-  const given = service.endpoint?.ports ?? [];
-  const requested = service.spec?.endpoint?.ports ?? [];
-  const isGiven = ({ mode }: PortConfig): boolean =>
-    mode === PublishMode.INGRESS && given.length > 0;
-  return [...given, ...requested.filter((port) => !isGiven(port))]
+  return publishedPorts(service)
     .map((port) => {
       const protocol = (ProtocolNames[port.protocol] ?? '').toLowerCase();
       return `${boundTo(port)}:${port.publishedPort}->${port.targetPort}/${protocol}`;

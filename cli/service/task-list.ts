@@ -13,7 +13,7 @@ import { withoutStart } from '../output/fit-table.ts';
 import { printList } from '../output/list.ts';
 import { truncated } from '../output/table.ts';
 import { ago, titleCase } from '#spec/units';
-import { imageWithDigest } from './image-digest.ts';
+import { imageWithDigest } from '#spec/service/image-digest';
 import { taskName } from '#client/lists';
 
 export interface TaskListOptions {

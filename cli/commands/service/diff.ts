@@ -3,7 +3,7 @@ import type { CommandModule } from '../../command.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { printDiff } from '../../output/redacted-diff.ts';
-import { describeRevision, findRevision, listRevisions } from '../../service/revisions.ts';
+import { describeRevision, findRevision, listRevisions } from '#client/service-revisions';
 import { countMax } from '#spec/service/settings/setting';
 
 export const command: CommandModule = {

@@ -4,8 +4,8 @@ import { addListFlags } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';
 import type { ListOptions } from '../../output/list.ts';
 import { ago } from '#spec/units';
-import { changedFields, listRevisions, numberOf } from '../../service/revisions.ts';
-import type { ShownRevision } from '../../service/revisions.ts';
+import { changedFields, listRevisions, numberOf } from '#client/service-revisions';
+import type { ShownRevision } from '#client/service-revisions';
 import { containerOf } from '#spec/service/edit';
 
 export const command: CommandModule = {

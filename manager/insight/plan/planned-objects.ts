@@ -14,8 +14,8 @@ import {
 } from '#proto';
 import type { Config, FileReference, ImageDigest, Network, Secret, Service, Volume } from '#proto';
 import type { ReadTransaction, StoreEvent } from '../../store/types.ts';
-import { changedFields } from './field-changes.ts';
-import type { Json } from './field-changes.ts';
+import { changedFields } from '#spec/plan/field-changes';
+import type { Json } from '#spec/plan/field-changes';
 
 /** In the order in which the response lists them. */
 const types = ['network', 'volume', 'secret', 'config', 'service'] as const;

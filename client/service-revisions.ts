@@ -1,12 +1,11 @@
-/** Revisions of a service's spec, for `service history` and `service diff`. */
+/** Revisions of a service's spec, for `service history`, `service diff` and the dashboard. */
 import { ClusterError } from '#lib';
 import { ControlService, ServiceSpec, toJson } from '#proto';
 import type { ContainerSpec, FileReference, ServiceRevision } from '#proto';
-import { namesById } from '#client/lists';
-import type { Connection } from '#client/connection';
-import type { Described } from '../output/yaml-diff.ts';
+import { namesById } from './lists.ts';
+import type { Connection } from './connection.ts';
 import { withNames } from '#spec/service/settings/network-lists';
-import { imageWithDigest } from './image-digest.ts';
+import { imageWithDigest } from '#spec/service/image-digest';
 
 /** A revision for display: without the fields that rollbacks do not restore, and with names instead of IDs. */
 export interface ShownRevision {
@@ -70,7 +69,7 @@ function shownSpec(
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The fields of the service, of its tasks, and of their first container. */
-function fieldsOf({ spec }: ShownRevision): Fields {
+export function fieldsOf({ spec }: ShownRevision): Fields {
   const { task, ...service } = toJson(ServiceSpec, spec) as { readonly task?: Fields };
   const { containers, ...ofTask } = (task ?? {}) as { readonly containers?: readonly Fields[] };
   const [first = {}, ...others] = containers ?? [];
@@ -86,7 +85,7 @@ export function changedFields(before: ShownRevision, after: ShownRevision): read
 }
 
 /** One side of a diff. */
-export const describeRevision = (one: ShownRevision): Described => ({
+export const describeRevision = (one: ShownRevision): { title: string; value: unknown } => ({
   title: `revision ${numberOf(one)}`,
   value: toJson(ServiceSpec, one.spec),
 });
