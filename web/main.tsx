@@ -1,5 +1,20 @@
+/** The entry of the dashboard (docs/dashboard.md). */
 import { render } from 'preact';
-import { live, start } from './api/index.ts';
+import { start } from './api/index.ts';
+import { App } from './shell/app.tsx';
+import { currentRoute } from './shell/outlet.tsx';
+import { applyTheme } from './ui/theme.ts';
+import { followLinks } from './ui/location.ts';
+import 'uplot/dist/uPlot.min.css';
+import './style/tokens.css';
+import './style/base.css';
+import './style/components.css';
+import './style/shell.css';
+import './style/views.css';
 
+applyTheme();
+followLinks();
 start();
-render(<main>{live.services.value.size} services</main>, document.body);
+// The code of the first view loads while the page connects.
+currentRoute();
+render(<App />, document.getElementById('app') ?? document.body);

@@ -1,0 +1,153 @@
+/** How a service is doing: its problems, slots, graphs and tasks. */
+import type { JSX } from 'preact';
+import { ControlService } from '#proto';
+import type { Service, Task } from '#proto';
+import { call, useQuery, useServiceTasks } from '../../api/index.ts';
+import type { ServiceRow } from '../../model/cluster.ts';
+import { numberText, tsctl } from '../../model/format.ts';
+import { isJob } from '../../model/objects.ts';
+import { lastFailure, slotsOf } from '../../model/slots.ts';
+import { hasEnded, rolloutOf } from '../../model/states.ts';
+import { needsAttention } from '../../model/tone.ts';
+import { problems } from '../../ui/cluster.ts';
+import { Choice } from '../../ui/controls.tsx';
+import { query } from '../../ui/location.ts';
+import { Section } from '../../ui/page.tsx';
+import { Empty, Loaded } from '../../ui/states.tsx';
+import { Notice } from '../../ui/status.tsx';
+import { Message, Time } from '../../ui/text.tsx';
+import { ProblemList } from '../overview/problem-list.tsx';
+import { TaskFailure } from '../tasks/task-failure.tsx';
+import { TaskTable } from '../tasks/task-table.tsx';
+import { Explanation } from '../tasks/why.tsx';
+import type { Mark } from '../usage/chart.tsx';
+import { Graphs } from '../usage/graphs.tsx';
+import { Rollout } from './rollout.tsx';
+import { SlotCells } from './slot-cells.tsx';
+
+const whyPeriodMs = 5000;
+
+function Waiting({ row }: { readonly row: ServiceRow }): JSX.Element {
+  const read = () => call(ControlService.explainPlacement, { ref: row.service.id });
+  const why = useQuery(read, [row.service.id], { everyMs: whyPeriodMs, refreshOn: [row.summary] });
+  return (
+    <Section title="Why tasks wait" note={<code>{tsctl('why', row.name)}</code>}>
+      <Loaded query={why}>
+        {({ explanations }) =>
+          explanations.map((one) => <Explanation key={one.taskId} explanation={one} />)
+        }
+      </Loaded>
+    </Section>
+  );
+}
+
+function Usage({ service }: { readonly service: Service }): JSX.Element {
+  const read = () => call(ControlService.listRevisions, { ref: service.id });
+  const { data } = useQuery(read, [service.id], { refreshOn: [service.revision?.number] });
+  const marks = (data?.revisions ?? []).map(
+    ({ info }): Mark => ({ atMs: info?.createdAtMs ?? 0, label: `rev ${info?.number ?? 1}` }),
+  );
+  const scaled = service.autoscaleStatus;
+  if (scaled !== undefined)
+    marks.push({ atMs: scaled.changedAtMs, label: `scaled to ${scaled.replicas}` });
+  return (
+    <Graphs
+      kind="refs"
+      id={service.id}
+      reserved={service.spec?.task?.resources?.reservations}
+      marks={marks}
+    />
+  );
+}
+
+function whyNoSlots(service: Service): string {
+  if (service.isStopped) return 'Its stack is stopped.';
+  if (isJob(service)) return 'The job is not running, and the tasks of its last run are gone.';
+  if (service.spec?.autoscale?.min === 0)
+    return 'It is idle. The next request to one of its routes starts it.';
+  return service.spec?.mode?.kind === 'global'
+    ? 'No node is suitable.'
+    : 'It is scaled to 0, or its first tasks are about to be created.';
+}
+
+function Slots({
+  row,
+  tasks,
+}: {
+  readonly row: ServiceRow;
+  readonly tasks: readonly Task[];
+}): JSX.Element {
+  const { service, summary } = row;
+  const slots = slotsOf(service, tasks);
+  const { autoscale } = service.spec ?? {};
+  const scaled = service.autoscaleStatus;
+  const counts = isJob(service)
+    ? `${summary?.completed ?? 0} completed in run ${service.jobStatus?.lastRun ?? 0}`
+    : `${numberText(summary?.running ?? 0)} of ${numberText(summary?.desired ?? 0)} running`;
+  return (
+    <Section
+      title="Slots"
+      note={`${counts}${autoscale === undefined ? '' : ` · scales between ${autoscale.min} and ${autoscale.max}`}`}
+    >
+      {slots.length > 0 ? (
+        <SlotCells slots={slots} />
+      ) : (
+        <p class="card padded muted">{whyNoSlots(service)}</p>
+      )}
+      {scaled !== undefined && scaled.reason !== '' && (
+        <p class="muted">
+          Scaled from {scaled.previousReplicas} to {scaled.replicas}{' '}
+          <Time atMs={scaled.changedAtMs} />: <Message text={scaled.reason} />
+        </p>
+      )}
+    </Section>
+  );
+}
+
+function Tasks({ tasks }: { readonly tasks: readonly Task[] }): JSX.Element {
+  const current = tasks.filter((task) => !hasEnded(task));
+  const options = [
+    ['', `Current ${numberText(current.length)}`],
+    ['all', `With ended ones ${numberText(tasks.length)}`],
+  ] as const;
+  return (
+    <Section title="Tasks" actions={<Choice label="Tasks" name="tasks" options={options} />}>
+      <TaskTable
+        of="service"
+        tasks={query('tasks') === 'all' ? tasks : current}
+        empty={<Empty icon="task" title="No tasks at the moment" />}
+      />
+    </Section>
+  );
+}
+
+export function ServiceStatus({ row }: { readonly row: ServiceRow }): JSX.Element {
+  const { service, summary } = row;
+  const tasks = useServiceTasks(service.id);
+  const own = problems.value.filter(({ object }) => object.id === service.id);
+  const awaited = service.dependencyStatus?.waitingFor ?? [];
+  const failed = lastFailure(tasks.data ?? []);
+  const failure = failed && (
+    <Section title="Last failure">
+      <TaskFailure task={failed} />
+    </Section>
+  );
+  const isUnwell = own.length > 0 || needsAttention(row.state.tone);
+  return (
+    <>
+      <ProblemList problems={own} />
+      {awaited.length > 0 && <Notice tone="busy">It waits for {awaited.join(', ')}.</Notice>}
+      {rolloutOf(service) !== undefined && (
+        <div class="card">
+          <Rollout row={row} />
+        </div>
+      )}
+      <Loaded query={tasks}>{(list) => <Slots row={row} tasks={list} />}</Loaded>
+      {(summary?.pendingTask?.status?.error ?? '') !== '' && <Waiting row={row} />}
+      {isUnwell && failure}
+      <Usage service={service} />
+      {tasks.data !== undefined && <Tasks tasks={tasks.data} />}
+      {!isUnwell && failure}
+    </>
+  );
+}

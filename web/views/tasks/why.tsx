@@ -1,0 +1,108 @@
+/** Why tasks wait, or run where they do: the answer of `tsctl why`. */
+import type { JSX } from 'preact';
+import type { NodeVerdict, PlacementExplanation, PlacementHint, PlacementShortage } from '#proto';
+import { counted, cpuText, memoryText, sentence } from '../../model/format.ts';
+import { NodeLink } from '../../ui/links.tsx';
+import { Status } from '../../ui/status.tsx';
+import { Table } from '../../ui/table.tsx';
+import type { Column } from '../../ui/table.tsx';
+import { Command, Message, Time } from '../../ui/text.tsx';
+
+function shortageText({ name, need, have, capacity }: PlacementShortage): string {
+  const format = name === 'cpu' ? cpuText : name === 'memory' ? memoryText : String;
+  // A skew has no capacity, only a limit.
+  if (name === 'skew') return `skew of ${need}, ${have} allowed`;
+  return `needs ${format(need)}, has ${format(have)} of ${format(capacity)}`;
+}
+
+const columns: readonly Column<NodeVerdict>[] = [
+  { title: 'Node', cell: ({ nodeId }) => <NodeLink id={nodeId} /> },
+  {
+    title: 'Verdict',
+    cell: ({ filter }) =>
+      filter === '' ? <Status tone="ok" text="Suitable" /> : <Status tone="idle" text="Rejected" />,
+  },
+  {
+    title: 'Reason',
+    cell: ({ filter, reasons, isFaulty, taskCount, serviceTaskCount }) =>
+      filter !== ''
+        ? reasons.join('; ')
+        : `${counted(taskCount, 'task')}, ${serviceTaskCount} of this service${isFaulty ? '; it keeps failing here' : ''}`,
+  },
+  {
+    title: 'Detail',
+    isWideOnly: true,
+    cell: ({ shortages, scores, score }) => (
+      <span class="muted">
+        {scores.length > 0 ? `score ${score}` : shortages.map(shortageText).join('; ')}
+      </span>
+    ),
+  },
+];
+
+function Hint({
+  hint,
+  taskCount,
+}: {
+  readonly hint: PlacementHint;
+  readonly taskCount: number;
+}): JSX.Element {
+  return (
+    <li class="field">
+      <p>
+        {sentence(hint.changes.map(({ text }) => text).join(', and '))}
+        {taskCount > 1 && (
+          <span class="muted">
+            {' '}
+            This places {hint.placed} of {taskCount}.
+          </span>
+        )}
+      </p>
+      {hint.changes.map(({ command }) => command !== '' && <Command text={command} />)}
+    </li>
+  );
+}
+
+export function Explanation({
+  explanation,
+}: {
+  readonly explanation: PlacementExplanation;
+}): JSX.Element {
+  const { taskName, taskCount, reason, details, untilMs, nodes, hints } = explanation;
+  return (
+    <div class={nodes.length > 0 ? 'split' : ''}>
+      <div class="card padded column">
+        <div>
+          <h3>{taskCount > 1 ? `${taskName} and ${taskCount - 1} more` : taskName}</h3>
+          {[reason, ...details].map((line) => (
+            <p>
+              <Message text={line} />
+            </p>
+          ))}
+          {untilMs > Date.now() && (
+            <p class="muted">
+              Next attempt <Time atMs={untilMs} />
+            </p>
+          )}
+        </div>
+        {hints.length > 0 && (
+          <>
+            <p class="muted">Changes that would help, smallest first:</p>
+            <ul class="column">
+              {hints.map((hint) => (
+                <Hint hint={hint} taskCount={taskCount} />
+              ))}
+            </ul>
+          </>
+        )}
+      </div>
+      <Table
+        label={`Nodes for ${taskName}`}
+        columns={columns}
+        rows={nodes}
+        keyOf={({ nodeId }) => nodeId}
+        pageSize={6}
+      />
+    </div>
+  );
+}
