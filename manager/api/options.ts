@@ -5,6 +5,7 @@ import type {
   GetClusterStatusResponse,
   Handlers,
   NodeRole,
+  Role,
   RootCa,
 } from '#proto';
 import type { ImageIndex } from '#scheduler';
@@ -13,9 +14,8 @@ import type { CertificateSigner } from '../ca/signer.ts';
 import type { Confinement } from '../confinement/index.ts';
 import type { History } from '../history/index.ts';
 import type { BlobFinder, ReportedImages } from '../images/index.ts';
-import type { Store } from '../store/types.ts';
+import type { ReadTransaction, Store } from '../store/types.ts';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
-import type { Scope } from './roles/scope.ts';
 import type { Calculations } from '../autoscaler/index.ts';
 
 /** The current Raft status of one manager. */
@@ -34,6 +34,13 @@ export type PackBackup = (
   secret?: Uint8Array,
 ) => AsyncIterable<Uint8Array>;
 
+/** What handlers use of a call's `Scope` (roles/scope.ts). */
+export interface CallerScope {
+  includes(stack: string): boolean;
+  roleIn(stack: string): Role;
+  shownMessage(tx: ReadTransaction, role: Role, text: string): string;
+}
+
 export interface ControlOptions {
   /** This manager's node. */
   readonly nodeId: string;
@@ -45,7 +52,7 @@ export interface ControlOptions {
   /** Set, together with a store that checks its writes, for callers who are not admins. */
   readonly confinement?: Confinement;
   /** Set for callers who are not admins: what they may see of data that is not in the store. */
-  readonly scope?: Scope;
+  readonly scope?: CallerScope;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -28,6 +28,7 @@ const purposeOf = (name: string): Uint8Array => new TextEncoder().encode(`histor
 export class HistoryFiles {
   readonly #options: HistoryFilesOptions;
   #changing: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
 
   constructor(options: HistoryFilesOptions) {
     this.#options = options;
@@ -80,7 +81,15 @@ export class HistoryFiles {
     if (names.length > 0) await disk.syncDirectory('');
   }
 
+  /** When it resolves, no file changes any more, so the directory can be removed. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#changing;
+  }
+
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    if (this.#isClosed)
+      return Promise.reject(new ClusterError('UNAVAILABLE', 'this manager is stopping'));
     const result = this.#changing.then(change);
     this.#changing = result.catch(() => undefined);
     return result;

@@ -92,6 +92,7 @@ export class History {
     this.#saveTimer?.cancel();
     await this.#catchingUp;
     if (this.#watch !== undefined) await this.#save().catch(() => undefined);
+    await this.#files.close();
   }
 
   /** The journal, with all commits that the store has applied. */

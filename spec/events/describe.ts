@@ -132,6 +132,7 @@ function volumeView({ id, spec, nodeId, move, lastBackup }: Volume): View {
       node: nodeId,
       'moving-to': move?.nodeId ?? '',
       error: move?.error || (lastBackup?.error ?? ''),
+      // oxlint-disable-next-line no-restricted-globals -- It converts a time, and reads no clock.
       backup: backupAt === 0 ? '' : new Date(backupAt).toISOString(),
     },
     rest: restOf(VolumeSpec, spec),

@@ -137,12 +137,14 @@ test('files are encrypted, follow a new key, and those of another format stay', 
   const { clock, store, history, run, create } = await started({ disk, cipher });
   await create('confidential');
   await run(history.share(anOutput('t1', clock.now())));
-  await run(history.stop());
+  await clock.advance(6_000);
+  t.is(disk.files().size, 2);
   for (const bytes of disk.files().values())
     t.notRegex(Buffer.from(bytes).toString('latin1'), /confidential|panic/);
   await (await disk.open('events-0-9-0-0-1.2')).write(new Uint8Array([7]), 0);
   cipher.use(new Uint8Array(32).fill(2));
   await history.rekey();
+  await run(history.stop());
   const next = historyOf(store, clock, {
     disk,
     cipher: new AesLogCipher(new Uint8Array(32).fill(2)),
