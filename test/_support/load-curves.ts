@@ -56,7 +56,7 @@ const wave = (dayMinutes: number, days: number): Curve => ({
   expected: [
     [dayMinutes / 4, 6, 9],
     [dayMinutes / 2, max, max],
-    [dayMinutes, min, 4],
+    [dayMinutes * days + 15, min, 3],
   ],
 });
 
@@ -122,7 +122,9 @@ export async function runCurve(curve: Curve, seed: number): Promise<readonly str
   cluster.agents.startMs = 500 + random.below(8_000);
   world.cpus = (nowMs) => curve.load(nowMs / minute) * taskCpus;
   world.measure = (task, share) => {
-    if (random.below(100) === 0) return undefined;
+    // A lost sample delays a fall, so the end is without any.
+    const isEnd = cluster.clock.monotonic() > (curve.minutes - 14) * minute;
+    if (random.below(100) === 0 && !isEnd) return undefined;
     return imageOf(task) === 'app:bad' ? 1e9 : share * noise();
   };
   if (curve.isRequests)

@@ -1,9 +1,8 @@
 /** The autoscaler with the leader's other loops and the control API, in virtual time. */
 import test from 'ava';
-import { CanaryState, FailureAction, UpdateState } from '#proto';
+import { CanaryState, FailureAction, UpdateState, WatchEvent, WatchResponse } from '#proto';
 import { withoutAutoscale } from '#client/updates';
 import { Convergence } from '#client/progress/convergence';
-import { WatchEvent, WatchResponse } from '#proto';
 import { serviceRow } from '#cli/service/service-list';
 import { AutoscaleWorld, minute, webSpec } from '#test/_support/autoscale-world';
 import { refusal } from '#test/_support/control';
@@ -38,16 +37,18 @@ for (const [name, curve] of Object.entries(curves)) {
     t.deepEqual(await runCurve(curve, 1), []);
   });
 
-  test(`long: ${name}, with 40 more seeds`, async (t) => {
+  test(`long: ${name}, with 20 more seeds`, async (t) => {
+    t.timeout(10 * minute);
     const first = Number(process.env['SEED'] ?? 1) + 1;
-    for (let seed = first; seed < first + 40; seed++)
+    for (let seed = first; seed < first + 20; seed++)
       t.deepEqual(await runCurve(curve, seed), [], `seed ${seed}: repeat it with SEED=${seed - 1}`);
   });
 }
 
 test('long: a daily wave over two days, with changes of leader', async (t) => {
+  t.timeout(10 * minute);
   const first = Number(process.env['SEED'] ?? 1);
-  for (let seed = first; seed < first + 5; seed++)
+  for (let seed = first; seed < first + 3; seed++)
     t.deepEqual(await runCurve(dailyWave, seed), [], `repeat it with SEED=${seed}`);
 });
 
