@@ -1,11 +1,23 @@
 /** What a change of its spec does to the live count of an autoscaled service. Otherwise only the autoscaler writes it. */
 import type { Ms } from '#lib';
-import { AutoscaleStatus, replicasOf, withinRange } from '#proto';
+import { AutoscaleStatus, UpdateState, UpdateStatus, replicasOf, withinRange } from '#proto';
 import type { Service, ServiceSpec } from '#proto';
 
 /** `spec` with the autoscaling of `other`, or without any if that has none. */
 export function withAutoscaleOf(spec: ServiceSpec, other: ServiceSpec | undefined): ServiceSpec {
   return spec.autoscale === other?.autoscale ? spec : { ...spec, autoscale: other?.autoscale };
+}
+
+/** The orchestrator starts an update only if it finds old tasks. With this status, it also monitors the first task. */
+function asUpdating(service: Service, nowMs: Ms): Service {
+  if (service.isStopped || service.updateStatus !== undefined) return service;
+  const updateStatus = UpdateStatus.create({
+    state: UpdateState.UPDATING,
+    startedAtMs: nowMs,
+    message: 'update in progress',
+    specVersion: service.specVersion,
+  });
+  return { ...service, updateStatus };
 }
 
 /**
@@ -32,7 +44,7 @@ export function withLiveCount(current: Service | undefined, next: Service, nowMs
   if (before < autoscale.min) return changed(before, `the minimum was raised to ${autoscale.min}`);
   if (before > autoscale.max) return changed(before, `the maximum was lowered to ${autoscale.max}`);
   if (before === 0 && next.specVersion !== current.specVersion)
-    return changed(1, 'a task is started to check the update');
+    return asUpdating(changed(1, 'a task is started to check the update'), nowMs);
   const isAtMax = before === autoscale.max;
   return { ...next, autoscaleStatus: isAtMax ? status : { ...status, atMaxSinceMs: 0 } };
 }

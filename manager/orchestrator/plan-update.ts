@@ -14,7 +14,7 @@ import { emptyPlan, never, stepOf } from './plan.ts';
 import type { Change, Plan, Step, PlanContext } from './plan.ts';
 import { desire } from './plan-slot.ts';
 import { replaceSlot } from './replace-slot.ts';
-import { updateConfigOf } from '../tasks/service-config.ts';
+import { replicasOf, updateConfigOf } from '../tasks/service-config.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
@@ -23,6 +23,9 @@ import { isUpdating, updateStateOf } from '../tasks/update-state.ts';
 import { classify } from './update-slot.ts';
 import type { SlotProgress } from './update-slot.ts';
 import type { TaskComparer } from '../tasks/task-comparer.ts';
+
+/** A task that stays pending causes no event that would start its timeout. */
+const firstTaskRecheckMs: Ms = 1_000;
 
 export interface UpdateInput {
   readonly service: Service;
@@ -59,6 +62,10 @@ export function planUpdate(context: PlanContext, input: UpdateInput): Plan {
   const isCanary = service.updateStatus?.canary === CanaryState.WAITING;
   if (state === UpdateState.PAUSED && isCanary) return planWaiting(context, input, config);
   if (state !== UpdateState.NONE && !isUpdating(service)) return emptyPlan;
+  // An autoscaled service was updated at 0 replicas, and the task that tests the update is being created.
+  const isFromZero = service.spec?.autoscale !== undefined && input.slots.length === 0;
+  if (isFromZero && isUpdating(service) && replicasOf(service) > 0)
+    return { ...emptyPlan, recheckAtMs: context.nowMs + firstTaskRecheckMs };
   if (state === UpdateState.NONE && !isAnyOutdated(input)) {
     // All tasks match the new spec already: report completion, or clients would wait for it
     // forever.

@@ -88,8 +88,7 @@ const refusals: readonly (readonly [Flags, string])[] = [
 
 test('mistakes are refused with what to do', (t) => {
   for (const [flags, part] of refusals) {
-    const { message = '' } =
-      t.throws(() => checkedServiceSpec(create(flags)), undefined, part) ?? {};
+    const { message } = t.throws(() => checkedServiceSpec(create(flags)), undefined, part);
     t.true(message.includes(part), message);
   }
 });

@@ -44,7 +44,6 @@ import type { Outcome, Refs } from '#test/_support/every-method';
 import { FakeWorker } from '#test/_support/fake-worker';
 import { manualClock } from '#test/_support/manual-clock';
 import { tasksOf } from '#test/_support/marked-tasks';
-import { AutoscaleSpec } from '#proto';
 
 const { VIEWER, OPERATOR, DEPLOYER, ADMIN } = Role;
 const root = aCall();
@@ -335,24 +334,6 @@ test('an operator scales and restarts the real spec, and changes nothing else', 
   t.regex(await refusal(change(call, 'shop_web', () => before)), needsDeployer, 'a right guess');
   const rollback = UpdateServiceRequest.create({ ref: 'shop_web', rollback: true });
   t.regex(await refusal(control.updateService(rollback, call)), needsDeployer);
-});
-
-test('an operator changes autoscaling, and the quota counts its maximum', async (t) => {
-  const { as, change, stored } = await twoStacks();
-  const call = await as(aGrant(OPERATOR, 'shop'));
-  await change(root, 'shop_web', (spec) => ({ ...spec, task: aSpec().task }));
-  const scale = (count: number) =>
-    change(call, 'shop_web', (spec) => ({
-      ...spec,
-      autoscale: AutoscaleSpec.create({
-        min: 1,
-        max: count,
-        cpu: { target: { kind: 'amount', amount: 1e9 } },
-      }),
-    }));
-  await scale(1);
-  t.is(stored('shop_web')?.autoscaleStatus?.replicas, 1);
-  t.regex(await refusal(scale(501)), /more than 500 tasks/);
 });
 
 test('what a viewer has read cannot be written back, not even by root', async (t) => {

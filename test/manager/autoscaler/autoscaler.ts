@@ -1,12 +1,15 @@
 /** The autoscaler with the leader's other loops and the control API, in virtual time. */
 import test from 'ava';
+import { AutoscaleSpec, Role } from '#proto';
 import { CanaryState, FailureAction, UpdateState, WatchEvent, WatchResponse } from '#proto';
 import { withoutAutoscale } from '#client/updates';
 import { Convergence } from '#client/progress/convergence';
 import { serviceRow } from '#cli/service/service-list';
 import { AutoscaleWorld, minute, webSpec } from '#test/_support/autoscale-world';
-import { refusal } from '#test/_support/control';
+import { aGrant } from '#test/_support/callers';
+import { aCall, aSpec, refusal } from '#test/_support/control';
 import { curves, dailyWave, runCurve } from '#test/_support/load-curves';
+import { twoStacks } from '#test/_support/two-stacks';
 
 /** Each task should use 0.05 CPUs. */
 const byCpu = { reserveCpu: '0.1', autoscale: 'min=2,max=10,cpu=50%' };
@@ -268,6 +271,22 @@ test('a deployment at 0 replicas fails if its task cannot start', async (t) => {
   t.is(await cluster.settled(), 'ROLLED_BACK');
 });
 
+test('an update at 0 replicas is monitored, and rolled back if its task fails', async (t) => {
+  const world = await idle();
+  await world.update({ image: 'app:2', updateFailureAction: 'rollback' });
+  await world.advance(2_000);
+  t.deepEqual([world.web.updateStatus?.state, world.running.length], [UpdateState.UPDATING, 1]);
+  await world.advance(3 * minute);
+  t.deepEqual([world.web.updateStatus?.state, world.replicas], [UpdateState.COMPLETED, 0]);
+  world.cluster.breakImage('app:bad');
+  await world.update({ image: 'app:bad' });
+  await world.advance(minute);
+  t.is(world.web.updateStatus?.state, UpdateState.ROLLBACK_COMPLETED);
+  t.deepEqual(world.cluster.images(), { web: ['app:2'] });
+  await world.advance(2 * minute);
+  t.is(world.replicas, 0);
+});
+
 test('requests that pile up before a version that crashes start no more tasks', async (t) => {
   const world = await idle();
   world.cluster.breakImage('app:bad');
@@ -290,4 +309,22 @@ test('replicas that share a volume are refused, unless that is safe', async (t) 
   t.is(await answer('type=cluster,source=db', 'min=1,max=1'), 'accepted');
   for (const safe of ['db-{{.Task.Slot}}', 'db,shared', 'db,readonly'])
     t.is(await answer(`type=cluster,source=${safe}`), 'accepted');
+});
+
+test('an operator changes autoscaling, and the quota counts its maximum', async (t) => {
+  const { as, change, stored } = await twoStacks();
+  const call = await as(aGrant(Role.OPERATOR, 'shop'));
+  await change(aCall(), 'shop_web', (spec) => ({ ...spec, task: aSpec().task }));
+  const scale = (count: number) =>
+    change(call, 'shop_web', (spec) => ({
+      ...spec,
+      autoscale: AutoscaleSpec.create({
+        min: 1,
+        max: count,
+        cpu: { target: { kind: 'amount', amount: 1e9 } },
+      }),
+    }));
+  await scale(1);
+  t.is(stored('shop_web')?.autoscaleStatus?.replicas, 1);
+  t.regex(await refusal(scale(501)), /more than 500 tasks/);
 });
