@@ -1,15 +1,16 @@
 /** The autoscaler with the leader's other loops and the control API, in virtual time. */
 import test from 'ava';
-import { AutoscaleSpec, Role } from '#proto';
-import { CanaryState, FailureAction, UpdateState, WatchEvent, WatchResponse } from '#proto';
+import { CanaryState, FailureAction, Role, UpdateState, WatchEvent, WatchResponse } from '#proto';
+import type { GetServiceResponse } from '#proto';
+import { changedSpec } from '#cli/service/flag-spec';
 import { withoutAutoscale } from '#client/updates';
 import { Convergence } from '#client/progress/convergence';
 import { serviceRow } from '#cli/service/service-list';
 import { AutoscaleWorld, minute, webSpec } from '#test/_support/autoscale-world';
 import { aGrant } from '#test/_support/callers';
-import { aCall, aSpec, refusal } from '#test/_support/control';
+import { refusal } from '#test/_support/control';
 import { curves, dailyWave, runCurve } from '#test/_support/load-curves';
-import { twoStacks } from '#test/_support/two-stacks';
+import { TwoStacks } from '#test/_support/two-stacks';
 
 /** Each task should use 0.05 CPUs. */
 const byCpu = { reserveCpu: '0.1', autoscale: 'min=2,max=10,cpu=50%' };
@@ -312,19 +313,24 @@ test('replicas that share a volume are refused, unless that is safe', async (t) 
 });
 
 test('an operator changes autoscaling, and the quota counts its maximum', async (t) => {
-  const { as, change, stored } = await twoStacks();
-  const call = await as(aGrant(Role.OPERATOR, 'shop'));
-  await change(aCall(), 'shop_web', (spec) => ({ ...spec, task: aSpec().task }));
-  const scale = (count: number) =>
-    change(call, 'shop_web', (spec) => ({
-      ...spec,
-      autoscale: AutoscaleSpec.create({
-        min: 1,
-        max: count,
-        cpu: { target: { kind: 'amount', amount: 1e9 } },
-      }),
-    }));
-  await scale(1);
-  t.is(stored('shop_web')?.autoscaleStatus?.replicas, 1);
-  t.regex(await refusal(scale(501)), /more than 500 tasks/);
+  const world = await TwoStacks.make();
+  const operator = await world.caller(aGrant(Role.OPERATOR, 'b'));
+  const scale = async (max: number): Promise<string> => {
+    const { service } = (await world.must(operator, 'getService', {
+      ref: 'b_web',
+    })) as GetServiceResponse;
+    const spec =
+      service?.spec && changedSpec(service.spec, { autoscale: `min=2,max=${max},cpu=1` }, {});
+    return world.ask(operator, 'updateService', {
+      ref: 'b_web',
+      version: service?.meta?.version,
+      spec,
+    });
+  };
+  t.is(await scale(500), 'accepted');
+  t.is(
+    world.store.view((tx) => tx.serviceByName('b_web')?.autoscaleStatus?.replicas),
+    2,
+  );
+  t.regex(await scale(501), /more than 500 tasks/);
 });
