@@ -4,6 +4,7 @@ import type { OpenObject } from './object-store/object-store.ts';
 import type { OpenNetworkProbe } from './health/probes.ts';
 import type { HostFiles } from './host/host-files.ts';
 import type { Upgrader } from './host/upgrade/upgrader.ts';
+import type { SendToDrain } from './logs/drain-port.ts';
 import type { PeerLink } from './network/live-tasks/peer-link.ts';
 import type { IngressProxy } from './ingress/proxy-port.ts';
 import type { NetworkConsumer } from './network/view/consumer.ts';
@@ -44,6 +45,8 @@ export interface AgentOptions extends Basics {
   readonly upgrader?: Upgrader;
   /** For volume backups; omitted on a simulated host. */
   readonly openObject?: OpenObject;
+  /** Omitted on a simulated host. */
+  readonly sendToDrain?: SendToDrain;
   /** Generic resources that tasks may reserve; default none. */
   readonly genericResources?: GenericResources;
   readonly files: HostFiles;

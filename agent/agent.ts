@@ -2,13 +2,14 @@ import type { Ms, Timer } from '#lib';
 import { backoffMs, deferred, messageOf, untilSuccess, withDeadline } from '#lib';
 import type { AgentState, Assignments, Mount, NetworkChanges, Task, VolumeReport } from '#proto';
 import { AgentMessage, NetworksApplied, NodeDescription as NodeDescriptionMessage } from '#proto';
-import { MountKind, TaskState, writtenMountsOf } from '#proto';
+import { LogReport, MountKind, TaskState, writtenMountsOf } from '#proto';
 import type { AgentOptions } from './agent-options.ts';
 import { AssignmentOrder } from './session/assignments.ts';
 import { ImageReporter } from './session/image-reporter.ts';
 import { isolationProblem } from './host/problems/rejected-tables.ts';
 import { liveTasksOf } from './network/live-tasks/corrections.ts';
 import { NetworkFollower } from './network/view/network-follower.ts';
+import { NodeLogs } from './logs/node-logs.ts';
 import { Payloads } from './payloads.ts';
 import { Reconciler } from './reconciler.ts';
 import { Session } from './session/session.ts';
@@ -46,6 +47,7 @@ export class Agent {
   readonly #streams: StreamServer | undefined;
   readonly #imageReporter: ImageReporter;
   readonly #usage: UsageSampler | undefined;
+  readonly #logs: NodeLogs | undefined;
   readonly #order = new AssignmentOrder();
   readonly #statuses: StatusSender;
   readonly #abort = new AbortController();
@@ -100,10 +102,14 @@ export class Agent {
         this.#statuses.report(taskId, status, isAwaited);
         if (status.state === TaskState.READY) this.#describeNewVolumes(taskId);
         this.#networks.checks.ownTaskChanged();
+        this.#logs?.noteTask(taskId);
       },
       onExit: (task, state) => this.#usage?.exited(task, state),
       isReported: (taskId) => !this.#statuses.isWaiting(taskId),
-      onForgotten: (taskId) => this.#statuses.drop(taskId),
+      onForgotten: (taskId) => {
+        this.#statuses.drop(taskId);
+        this.#logs?.noteForgotten();
+      },
     });
     this.#saver = new StateSaver({
       clock,
@@ -138,6 +144,7 @@ export class Agent {
       tasks: () => this.tasks(),
       send: (message) => this.#session.send(message),
     });
+    this.#logs = this.#makeLogs();
     this.#session = new Session({
       managerClient: options.managerClient,
       address: options.address,
@@ -147,7 +154,11 @@ export class Agent {
       log,
       metrics,
       describe: () => this.#description,
-      onInfo: (info) => options.onSession(info),
+      reportLogs: () => this.#logs?.hello() ?? LogReport.create(),
+      onInfo: (info) => {
+        this.#logs?.setSession(info);
+        options.onSession(info);
+      },
       onOpen: () => this.#sessionOpened(),
       onWithout: () => {
         this.#reconciler.driveAll();
@@ -217,6 +228,7 @@ export class Agent {
     this.#session.stop(isRestart ? 'restart' : 'stop');
     this.#requests.stop();
     this.#imageReporter.stop();
+    this.#logs?.stop();
     this.#statuses.stop();
     this.#describeTimer?.cancel();
     const rest = async (): Promise<void> => {
@@ -244,6 +256,7 @@ export class Agent {
     this.#session.abandon();
     this.#requests.stop();
     this.#imageReporter.stop();
+    this.#logs?.abandon();
     this.#saver.abandon();
     this.#usage?.abandon();
     this.#payloads.abandon();
@@ -268,7 +281,22 @@ export class Agent {
     await this.#payloads.close();
     await this.#networks.close();
     await this.#usage?.stop();
+    await this.#logs?.clear();
     await storage.clear();
+  }
+
+  #makeLogs(): NodeLogs | undefined {
+    const store = this.#options.runtime.logStore;
+    if (store === undefined) return undefined;
+    return new NodeLogs({
+      ...this.#options,
+      store,
+      random: this.#options.random.fork('logs'),
+      task: (id) => this.#reconciler.task(id),
+      tasks: () => this.tasks().map(({ task }) => task),
+      onReport: (logReport) =>
+        this.#session.send(AgentMessage.create({ body: { kind: 'logReport', logReport } })),
+    });
   }
 
   async #boot(): Promise<void> {
@@ -285,6 +313,7 @@ export class Agent {
     log.info('agent started', { tasks: this.#reconciler.taskCount });
     this.#describeAgain();
     this.#usage?.start();
+    this.#logs?.start();
     this.#session.start();
     this.#ready.resolve();
   }

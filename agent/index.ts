@@ -21,6 +21,7 @@
  * | `health/` | health and readiness checks |
  * | `volumes/`, `object-store/` | cluster volumes: copies, moves and backups; S3-compatible stores |
  * | `requests/` | what managers ask for besides tasks: logs, image commands, network diagnostics |
+ * | `logs/` | the retention of container logs, searches in them, and their drains |
  * | `streams/` | connections through managers to clients and other nodes: processes in tasks, file copies |
  * | `images/` | registries, archives, image store, pruning |
  * | `network/` | what tasks see of the network: interfaces, overlays, load balancing, DNS, firewall |
@@ -48,6 +49,8 @@ export { proxyError, proxyFromEnvironment } from './images/proxy.ts';
 export type { ProxySettings } from './images/proxy.ts';
 export type { IngressProxy, ProxyState } from './ingress/proxy-port.ts';
 export { SimulatedProxy } from './ingress/simulated-proxy.ts';
+export { sendToDrain } from './logs/drain-io.ts';
+export type { SendToDrain } from './logs/drain-port.ts';
 export { ManagerAddresses } from './session/manager-addresses.ts';
 export { tcpPeerLink } from './network/live-tasks/peer-link-io.ts';
 export type { PeerLink } from './network/live-tasks/peer-link.ts';

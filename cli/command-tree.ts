@@ -238,6 +238,12 @@ const imageCommands: readonly LeafCommand[] = [
   leaf('prune', 'Remove unused images', () => import('./commands/image/prune.ts')),
 ];
 
+const logDrainCommands: readonly LeafCommand[] = [
+  leaf('create', 'Send all logs to a receiver', () => import('./commands/log-drain/create.ts')),
+  leaf('ls', 'List log drains', () => import('./commands/log-drain/ls.ts'), 'list'),
+  leaf('rm', 'Remove one or more log drains', () => import('./commands/log-drain/rm.ts'), 'remove'),
+];
+
 const registryCommands: readonly LeafCommand[] = [
   leaf(
     'ls',
@@ -485,6 +491,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     { name: 'context', summary: 'Manage contexts', commands: contextCommands },
     { name: 'image', summary: 'Manage images on nodes', commands: imageCommands },
     { name: 'lab', summary: 'Manage test clusters on this machine', commands: labCommands },
+    { name: 'log-drain', summary: 'Manage the shipping of logs', commands: logDrainCommands },
     { name: 'network', summary: 'Manage networks', commands: networkCommands },
     { name: 'node', summary: 'Manage nodes', commands: nodeCommands },
     { name: 'registry', summary: 'Manage registry logins', commands: registryCommands },

@@ -24,6 +24,8 @@ export {
   sessionProtocol,
   streamProtocol,
 } from './frames.ts';
+export { compileLogFilter, hasLogFilter } from './log-filter.ts';
+export type { LineTest } from './log-filter.ts';
 export type { NodeStream } from './node-stream.ts';
 export { ReceiveWindow, SendWindow, windowBytes } from './window.ts';
 export {

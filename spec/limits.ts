@@ -39,6 +39,9 @@ export const limits = {
   imageLengthMax: 512,
   authLengthMax: 16_384,
   registryLoginsMax: 64,
+  logDrainsMax: 8,
+  /** Address, headers and CA certificates of one drain, which every node receives. */
+  logDrainBytesMax: 16_384,
   /** All registry credentials of the cluster, encoded: every agent gets them in one message. */
   registryLoginsBytesMax: 262_144,
   cpuNanoMin: 1_000_000,

@@ -189,7 +189,7 @@ test('a worker loads no code of managers, and no module that takes much memory',
     }
   t.true(loaded.has('agent/session/session.ts'));
   const unneeded =
-    /^(?:gateway|scheduler|spec\/(?!template)|manager\/(?!ca\/|keys\/|store\/stored-versions))/;
+    /^(?:gateway|scheduler|spec\/(?!template|stack-label)|manager\/(?!ca\/|keys\/|store\/stored-versions))/;
   t.deepEqual(
     [...loaded].filter((file) => unneeded.test(file)),
     [],
@@ -225,7 +225,7 @@ const codeOf = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\/|^\
 
 test('the agent and the scheduler import only their parts of spec', (t) => {
   const parts: Readonly<Record<string, RegExp>> = {
-    agent: /^#spec\/template/,
+    agent: /^#spec\/(?:template|stack-label$)/,
     scheduler:
       /^#spec\/(?:placement\/constraint|service\/bound-address|template\/task-templates|stack-label|limits)$/,
   };

@@ -9,11 +9,11 @@ import type {
   Ulimit,
   ImageInfo,
   LogOptions,
-  LogStream,
   Platform,
   RegistryAuth,
   Resources,
 } from '#proto';
+import type { LogRecord, LogStore } from './log-port.ts';
 import type { Programs } from './program-port.ts';
 import type { PruneResult, PruneRequest } from './prune-request.ts';
 import type { Registries } from './registry-port.ts';
@@ -174,16 +174,7 @@ export interface ContainerState {
   readonly isOutOfMemory?: boolean;
 }
 
-export interface LogRecord {
-  readonly stream: LogStream;
-  readonly atMs: number;
-  /** Without its newline. */
-  readonly line: Uint8Array;
-  /** The line continues in the next record of this stream, which has the same time. */
-  readonly isContinued: boolean;
-  /** The container's output ended without a newline. */
-  readonly hasNoNewline: boolean;
-}
+export type { LogRecord };
 
 export interface ExecRequest {
   /**
@@ -257,6 +248,8 @@ export interface Runtime {
   readonly sharing?: ImageSharing;
   /** Undefined on a simulated host. */
   readonly programs?: Programs;
+  /** Undefined on a simulated host, where logs end with their task. */
+  readonly logStore?: LogStore;
   /** RUNTIME_UNAVAILABLE if it does not respond. */
   info(signal: AbortSignal): Promise<RuntimeInfo>;
   /**

@@ -4,6 +4,7 @@ import type {
   Assignments,
   ManagerMessage,
   NetworkChanges,
+  LogReport,
   NodeDescription,
   SessionInfo,
   WorkRequest,
@@ -39,6 +40,7 @@ export interface SessionOptions extends Basics {
   /** Sent to the managers; see `StreamServer`. */
   readonly streamKinds: readonly string[];
   readonly describe: () => NodeDescription;
+  readonly reportLogs?: () => LogReport;
   readonly onInfo: (info: SessionInfo) => void;
   readonly onAssignments: (assignments: Assignments) => void;
   readonly onNetworks: (changes: NetworkChanges) => void;
@@ -201,7 +203,8 @@ export class Session {
       return;
     }
     this.#open = open;
-    const hello = AgentHello.create({ description: describe(), address, streamKinds });
+    const logReport = this.#options.reportLogs?.();
+    const hello = AgentHello.create({ description: describe(), address, streamKinds, logReport });
     open.stream.send(AgentMessage.create({ body: { kind: 'hello', hello } }));
     const opened = open;
     const deadlineMs = Math.min(helloDeadlineMaxMs, helloDeadlineMs * 2 ** this.#attempt);

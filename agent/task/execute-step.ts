@@ -6,6 +6,7 @@ import { fillValidTemplates, hasTemplates } from '#spec/template/task-templates'
 import type { NodeDescription, Task, TaskSpec } from '#proto';
 import type { ListeningSockets, NetworkRequest } from '../runtime/network-port.ts';
 import type { ContainerState } from '../runtime/port.ts';
+import { releaseLogs } from './release-logs.ts';
 import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
 import { contentOf, payloadFilesOf } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
@@ -111,8 +112,7 @@ export async function executeStep(
         return;
       }
     case 'clean':
-      for (const { name } of containersOf(record.task))
-        await host.runtime.removeLogs(containerId(taskId, name));
+      await releaseLogs(host, record);
       await host.files.removeTask(taskId);
       record.isCleaned = true;
   }

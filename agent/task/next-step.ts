@@ -301,7 +301,7 @@ function stopPolicyFor(view: TaskView, state: ContainerState): StopPolicy {
   return stopPolicy(container?.spec, container && view.images.get(container.spec.image));
 }
 
-/* COMPLETE and above: release what the task holds. Logs stay until the managers drop the task. */
+/* COMPLETE and above: release what the task holds. Its files stay until the managers drop it. */
 
 function releaseStep(view: TaskView, nowMs: number): Step {
   const stopping = stopContainers(view, nowMs);

@@ -28,7 +28,7 @@ export type HostStep =
   | { readonly kind: 'detach' }
   /** Wait until the status is on disk. */
   | { readonly kind: 'save' }
-  /** Remove logs, files and anonymous volumes. */
+  /** Release logs, and remove files and anonymous volumes. */
   | { readonly kind: 'clean' };
 
 export type Step =

@@ -86,7 +86,7 @@ export interface TaskView {
   readonly busyMount: string;
   /** The latest port check. */
   readonly portCheck: PortCheck | undefined;
-  /** The task's logs and files have been removed. */
+  /** The task's logs have been released, and its files removed. */
   readonly isCleaned: boolean;
 }
 

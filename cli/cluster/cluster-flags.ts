@@ -3,6 +3,8 @@ import { ClusterSpec, ImageRetention } from '#proto';
 import type { Command } from 'commander';
 import { parseDuration } from '#spec/scalars/duration';
 import { parseInteger } from '#spec/scalars/integer';
+import { addLogRetentionFlags, hasLogRetentionFlags, withLogRetentionFlags } from './log-flags.ts';
+import type { LogRetentionFlags } from './log-flags.ts';
 import { addSchedulingFlags, hasSchedulingFlags, withSchedulingFlags } from './scheduling-flags.ts';
 import type { SchedulingFlags } from './scheduling-flags.ts';
 
@@ -45,7 +47,7 @@ function withImageFlags(
   };
 }
 
-export interface ClusterFlags extends SchedulingFlags, ImageFlags {
+export interface ClusterFlags extends SchedulingFlags, ImageFlags, LogRetentionFlags {
   readonly autolock?: boolean;
   readonly certExpiry?: string;
   readonly dispatcherHeartbeat?: string;
@@ -68,6 +70,7 @@ export function addClusterFlags(command: Command): void {
       'number of tasks to keep per slot, including the current one; negative = unlimited (default 5)',
     );
   addImageFlags(command);
+  addLogRetentionFlags(command);
   addSchedulingFlags(command);
   command.optionsGroup('Options:');
 }
@@ -75,7 +78,7 @@ export function addClusterFlags(command: Command): void {
 export function hasClusterFlags(flags: ClusterFlags): boolean {
   const { autolock, certExpiry, dispatcherHeartbeat, snapshotInterval, taskHistoryLimit } = flags;
   const given = [autolock, certExpiry, dispatcherHeartbeat, snapshotInterval, taskHistoryLimit];
-  if (hasSchedulingFlags(flags) || hasImageFlags(flags)) return true;
+  if (hasSchedulingFlags(flags) || hasImageFlags(flags) || hasLogRetentionFlags(flags)) return true;
   return given.some((flag) => flag !== undefined);
 }
 
@@ -100,6 +103,7 @@ export function withClusterFlags(spec: ClusterSpec, flags: ClusterFlags): Cluste
           taskHistoryLimit: parseInteger('--task-history-limit', taskHistoryLimit, -1, 1_000_000),
         }),
     images: withImageFlags(spec.images, flags),
+    logs: withLogRetentionFlags(spec.logs, flags),
     scheduling: withSchedulingFlags(spec.scheduling, flags),
   };
 }

@@ -1,9 +1,21 @@
-import { Wakeup, hasCode, sleep } from '#lib';
-import { ControlService, LogPositions } from '#proto';
+import { ClusterError, Wakeup, hasCode, sleep } from '#lib';
+import { ControlService, LogPositions, hasLogFilter } from '#proto';
 import type { LogChunk, LogOptions } from '#proto';
 import type { Connection } from '../connection.ts';
 import { isTransient, reconnectDelayMs, reconnectMax } from '../reconnect.ts';
 import type { WaitContext } from '../reconnect.ts';
+
+const filterVersion = 5;
+
+/** An older leader would pass the filter on to nodes that ignore it. */
+async function requireFilters({ signal }: WaitContext, connection: Connection): Promise<void> {
+  const { cluster } = await connection.call(ControlService.getCluster, {}, { signal });
+  if ((cluster?.storeVersion ?? 0) < filterVersion)
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `searching logs needs cluster version ${filterVersion}: update tesserad on all managers, see 'tsctl cluster status'`,
+    );
+}
 
 /**
  * Streams the logs of a service or task. If the connection is lost or the manager loses leadership, the stream continues
@@ -15,6 +27,7 @@ export async function* readLogs(
   ref: string,
   first: LogOptions,
 ): AsyncGenerator<LogChunk> {
+  if (hasLogFilter(first)) await requireFilters(context, connection);
   const positions = new LogPositions(first, context.clock.now());
   let options = first;
   let hasBegun = false;

@@ -5,6 +5,7 @@ import {
   openNetworkProbe,
   openS3Object,
   packageHost,
+  sendToDrain,
   taskGuard,
   tcpPeerLink,
   Upgrader,
@@ -151,6 +152,7 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
       probePort,
       peerLink: tcpPeerLink(basics),
       openNetworkProbe,
+      sendToDrain,
       taskGuard: taskGuard(join(options.runDirectory, 'leases'), options.containerdSocket),
       // Read once: a change needs a restart of the daemon.
       hasIpv6: hostHasIpv6(),

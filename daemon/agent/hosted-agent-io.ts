@@ -14,6 +14,7 @@ import type {
   TaskGuard,
   Runtime,
   RuntimeInfo,
+  SendToDrain,
   TaskNetworks,
   Upgrader,
 } from '#agent';
@@ -62,6 +63,8 @@ export interface AgentHost {
   readonly upgrader?: Upgrader;
   /** Default: no backups to S3-compatible stores. */
   readonly openObject?: OpenObject;
+  /** Default: logs are not sent to drains. */
+  readonly sendToDrain?: SendToDrain;
   readonly files: HostFiles;
   /** CIDRs that the host has routes to. Default: none. */
   readonly routes?: () => Promise<readonly string[]>;

@@ -4,6 +4,7 @@ import { ManagerMessage, NodeState, WorkDown, WorkRequest } from '#proto';
 import type { CallContext, Node, WorkUp } from '#proto';
 import type { Store } from '../store/types.ts';
 import { Channel, abortWith } from './channel.ts';
+import { LogReports } from './log-reports.ts';
 import { printable } from './printable.ts';
 
 /** The payloads an agent can answer with. */
@@ -82,6 +83,8 @@ interface Entry {
  * requested node may answer, and only once.
  */
 export class AgentRequestRouter {
+  /** Which nodes to ask for the logs of a service. Filled by the dispatcher. */
+  readonly logs = new LogReports();
   readonly #options: AgentRequestRouterOptions;
   readonly #nodes = new Map<string, SendToNode>();
   readonly #streamKinds = new Map<string, readonly string[]>();
@@ -125,6 +128,7 @@ export class AgentRequestRouter {
   stop(): void {
     const error = new ClusterError('NOT_LEADER', 'this manager is no longer the leader: try again');
     this.#nodes.clear();
+    this.logs.clear();
     for (const entry of this.#entries.values()) this.#finish(entry, error);
     this.#leadership.abort(error);
     this.#leadership = new AbortController();

@@ -26,6 +26,7 @@ import { routeCertificateHandlers } from './certificates.ts';
 import { fileHandlers } from './files.ts';
 import { imageHandlers } from './images/images.ts';
 import { localVolumeHandlers } from './volumes/local-volumes.ts';
+import { logDrainHandlers } from './cluster/log-drains.ts';
 import { logHandlers } from './services/logs.ts';
 import { networkHandlers } from './networks/networks.ts';
 import { routeHandlers } from './networks/routes.ts';
@@ -83,6 +84,7 @@ const groups = [
   summaryHandlers,
   eventHandlers,
   logHandlers,
+  logDrainHandlers,
   execHandlers,
   imageHandlers,
   registryLoginHandlers,

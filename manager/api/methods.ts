@@ -157,6 +157,10 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   removeImage: write('image', 'remove', 'deployer', clusterWide),
   pruneImages: write('image', 'prune', 'deployer', clusterWide),
 
+  listLogDrains: read('log-drain', 'list', 'admin'),
+  createLogDrain: write('log-drain', 'create', 'admin'),
+  removeLogDrain: write('log-drain', 'remove', 'admin'),
+
   listRegistryLogins: read('registry', 'list', 'admin'),
   loginRegistry: write('registry', 'login', 'admin'),
   logoutRegistry: write('registry', 'logout', 'admin'),

@@ -68,6 +68,8 @@ function nameIn(tx: ReadTransaction, resource: string, named: Named): string {
   const { ref = named.start?.ref, image, registry } = named;
   if (image !== undefined || registry !== undefined) return withoutLogin(image ?? registry ?? '');
   const given = ref ?? named.spec?.name ?? named.name ?? named.nodeRef ?? '';
+  // A user may have typed the address, which is a secret, as the name.
+  if (resource === 'log-drain' && /[:/]/.test(given)) return '';
   // An id means nothing to a reader once its object is gone.
   const task = resource === 'task' ? tx.get('task', given) : undefined;
   if (task !== undefined) return `${task.serviceName}.${task.slot || task.nodeId}.${task.id}`;

@@ -1,7 +1,7 @@
 /** Changes of the cluster object: its settings, its join tokens and its root certificate. */
-import { ClusterError, assert } from '#lib';
+import { ClusterError, assert, humanMemory } from '#lib';
 import { ClusterSpec, JoinTokens, NodeRole, SchedulingStrategyNames } from '#proto';
-import type { Cluster, Node, RootCa, SchedulingSpec } from '#proto';
+import type { Cluster, LogRetention, Node, RootCa, SchedulingSpec } from '#proto';
 import { weightNames } from '#scheduler';
 import { weightMax } from '#spec/limits';
 import {
@@ -65,8 +65,27 @@ export function checkedClusterSpec(given: ClusterSpec): ClusterSpec {
     requireDuration(`spec.${field}`, flag, value, min, max);
   validateGatewayPort(spec.gatewayPort ?? 0);
   validateIngressSpec(spec.ingress);
+  if (spec.logs !== undefined) validateLogRetention(spec.logs);
   if (spec.scheduling !== undefined) validateScheduling(spec.scheduling);
   return spec;
+}
+
+/** Less would leave no room for the output that arrives while a node frees space. */
+const logBytesMin = 16 << 20;
+
+function validateLogRetention({ ageMaxMs = 0, bytesMax }: LogRetention): void {
+  requireDuration(
+    'spec.logs.age_max_ms',
+    '--log-retention',
+    ageMaxMs,
+    0,
+    limits.durationMsMax * 10,
+  );
+  if (bytesMax > 0 && bytesMax < logBytesMin)
+    throw invalid(
+      'spec.logs.bytes_max',
+      `--log-disk-limit is ${humanMemory(bytesMax)}: use at least ${humanMemory(logBytesMin)}`,
+    );
 }
 
 function validateScheduling({ strategy, scoreWeights }: SchedulingSpec): void {
@@ -108,9 +127,10 @@ export function updateCluster(
   requireSameDefaults(current.spec?.networks, spec.networks);
   const lock = lockFor(current.lock, spec, freshKey);
   const gatewayPort = nextGatewayPort(tx, current.spec?.gatewayPort, spec.gatewayPort);
-  // Older clients do not send it.
+  // Older clients do not send these.
+  const logs = spec.logs ?? current.spec?.logs;
   const ingress = spec.ingress ?? current.spec?.ingress;
-  tx.update('cluster', { ...withSpec(current, { ...spec, gatewayPort, ingress }), lock });
+  tx.update('cluster', { ...withSpec(current, { ...spec, gatewayPort, ingress, logs }), lock });
   requireRoutesFit(tx, current.spec);
   return current.id;
 }

@@ -132,6 +132,7 @@ export class AgentSession implements StatusSource {
       managerAddresses: [...shared.managerAddresses],
       rootCertificatePem: shared.rootCertificatePem,
       registryLogins: [...shared.registryLogins],
+      logs: shared.logs,
       renewalSpreadMs: shared.renewalSpreadMs,
     });
     this.send(ManagerMessage.create({ body: { kind: 'session', session } }));

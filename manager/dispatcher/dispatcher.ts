@@ -214,6 +214,9 @@ export class Dispatcher {
         this.#options.images.set(session.nodeId, body.images.images);
         this.#options.reportedImages?.set(session.nodeId, body.images);
         break;
+      case 'logReport':
+        this.#options.work.logs.set(session.nodeId, body.logReport);
+        break;
       case 'goodbye':
         this.#goodbye(session);
         break;
@@ -272,6 +275,7 @@ export class Dispatcher {
       });
       session.heard(clock.monotonic());
       this.#liveness.setGrace(nodeId, this.#shared.graceMs);
+      this.#options.work.logs.set(nodeId, hello.logReport);
       this.#options.work.nodeConnected(nodeId, session.sender, hello.streamKinds);
       reportedImages?.await(nodeId, clock.monotonic());
       this.#log.info('agent registered', { nodeId, sessionId: session.id, address });

@@ -1,5 +1,5 @@
 import type { Ms, Random } from '#lib';
-import { RegistryLogin } from '#proto';
+import { LogSettings, RegistryLogin } from '#proto';
 import type { Cluster } from '#proto';
 import { trustBundle } from '../ca/root-rotation.ts';
 import type { ReadTransaction } from '../store/types.ts';
@@ -33,6 +33,7 @@ export class SharedInfo {
   #managerAddresses: readonly string[] = [];
   #rootCertificatePem: Uint8Array = new Uint8Array(0);
   #registryLogins: readonly RegistryLogin[] = [];
+  #logs = LogSettings.create();
   #wantedPeriodMs: Ms = 0;
   #renewalSpreadMs: Ms = renewalSpreadMinMs;
   #periodMs: Ms = periodDefaultMs;
@@ -52,6 +53,10 @@ export class SharedInfo {
 
   get registryLogins(): readonly RegistryLogin[] {
     return this.#registryLogins;
+  }
+
+  get logs(): LogSettings {
+    return this.#logs;
   }
 
   /** See `SessionInfo.renewal_spread_ms`. */
@@ -78,13 +83,17 @@ export class SharedInfo {
     const addresses = this.#addresses(tx);
     const certificate = trustBundle(cluster);
     const registryLogins = cluster?.registryLogins ?? [];
+    const drains = cluster?.logDrains ?? [];
+    const logs = LogSettings.create({ retention: cluster?.spec?.logs, drains });
     const isSame =
+      Buffer.compare(LogSettings.encode(logs), LogSettings.encode(this.#logs)) === 0 &&
       areSameLogins(registryLogins, this.#registryLogins) &&
       addresses.join() === this.#managerAddresses.join() &&
       Buffer.compare(certificate, this.#rootCertificatePem) === 0;
     this.#managerAddresses = addresses;
     this.#rootCertificatePem = certificate;
     this.#registryLogins = registryLogins;
+    this.#logs = logs;
     this.#wantedPeriodMs = cluster?.spec?.heartbeatPeriodMs ?? 0;
     return this.adjustPeriod(sessions) || !isSame;
   }

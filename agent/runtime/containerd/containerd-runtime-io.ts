@@ -89,6 +89,7 @@ export class ContainerdRuntime implements Runtime {
   readonly registries: Registries;
   readonly sharing: ImageSharing;
   readonly programs: ContainerPrograms;
+  readonly logStore: ContainerLogs;
   readonly #options: ContainerdRuntimeOptions;
   readonly #objects: ContainerObjects;
   readonly #tasks: ContainerTasks;
@@ -126,6 +127,7 @@ export class ContainerdRuntime implements Runtime {
     const parts = { processes: this.#processes, attached: this.#attached, shell };
     this.programs = new ContainerPrograms({ ...options, ...parts });
     this.images = options.images;
+    this.logStore = options.logs;
     this.registries = options.registries;
     this.sharing = options.sharing;
     this.#seconds = options.metrics.histogram(

@@ -7,6 +7,7 @@ import { addClusterFlags, withClusterFlags } from '../../cluster/cluster-flags.t
 import { asCalled } from '../../flags/swarm-alias.ts';
 import { unlockAdvice } from '../../cluster/unlock-advice.ts';
 import type { ClusterFlags } from '../../cluster/cluster-flags.ts';
+import { hasLogRetentionFlags } from '../../cluster/log-flags.ts';
 import { reportGateways } from '../../cluster/gateway-port.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { acmeChangeOf, addAcmeFlags } from '../../cluster/acme-flags.ts';
@@ -16,6 +17,7 @@ import type { IngressFlags } from '../../cluster/ingress-flags.ts';
 import { warnWithoutIngressNode } from '../../route/ingress-warning.ts';
 
 const gatewayVersion = 4;
+const logsVersion = 5;
 
 export const command: CommandModule = {
   configure(command, cli) {
@@ -33,6 +35,7 @@ export const command: CommandModule = {
       'tsctl cluster update --task-history-limit 2',
       'tsctl cluster update --cert-expiry 720h',
       'tsctl cluster update --auto-rebalance on',
+      'tsctl cluster update --log-retention 30d --log-disk-limit 10g',
       '# Pack tasks onto as few nodes as possible',
       'tsctl cluster update --strategy binpack --score-weight resources=3',
       '# Serve the API as JSON over HTTPS',
@@ -69,6 +72,11 @@ export const command: CommandModule = {
             throw new ClusterError(
               'FAILED_PRECONDITION',
               `${gatewayPort === undefined ? 'a setting of routes' : '--gateway-port'} needs cluster version ${gatewayVersion}: update tesserad on all managers, see 'tsctl cluster status'`,
+            );
+          if (hasLogRetentionFlags(options) && (cluster?.storeVersion ?? 0) < logsVersion)
+            throw new ClusterError(
+              'FAILED_PRECONDITION',
+              `the limits of logs need cluster version ${logsVersion}: update tesserad on all managers, see 'tsctl cluster status'`,
             );
           const ingress = withIngressFlags(cluster?.spec?.ingress, options);
           await connection.call(ControlService.updateCluster, {

@@ -14,7 +14,11 @@ export const command: CommandModule = {
         'service names as in the Compose file, or full names (default: all)',
       );
     addLogFlags(command);
-    addExamples(command, ['tsctl stack logs shop', 'tsctl stack logs -f --tail 20 shop web db']);
+    addExamples(command, [
+      'tsctl stack logs shop',
+      'tsctl stack logs -f --tail 20 shop web db',
+      'tsctl stack logs --since 1d --grep timeout shop',
+    ]);
     command.action(async (name: string, wanted: readonly string[], options: LogFlags) => {
       const connection = await cli.connect();
       const { services } = await servicesOf(connection, name);

@@ -53,8 +53,8 @@ export class LogPrinter {
   }
 
   /** False if the task was created after the last `setTasks`. */
-  knows(taskId: string): boolean {
-    return taskId === '' || this.#tasks.has(taskId);
+  knows({ taskId, origin }: LogChunk): boolean {
+    return taskId === '' || origin !== undefined || this.#tasks.has(taskId);
   }
 
   /** The output for a chunk, including the newline. */
@@ -111,10 +111,13 @@ export class LogPrinter {
     const id = isTruncated ? shortId(chunk.taskId) : chunk.taskId;
     const task = this.#tasks.get(chunk.taskId);
     const node = hasNames ? (this.#nodes.get(chunk.nodeId) ?? chunk.nodeId) : chunk.nodeId;
-    if (!hasNames || task === undefined) return `${id}@${node}`;
-    const place = task.slot > 0 ? String(task.slot) : shortId(task.nodeId);
-    const several = (task.spec?.containers.length ?? 1) > 1 ? `/${chunk.containerName}` : '';
-    return `${task.serviceName}.${place}${hasTaskIds ? `.${id}` : ''}${several}@${node}`;
+    const known = task ?? chunk.origin;
+    if (!hasNames || known === undefined) return `${id}@${node}`;
+    const place = known.slot > 0 ? String(known.slot) : shortId(task?.nodeId ?? chunk.nodeId);
+    const isOneOfSeveral =
+      chunk.origin?.hasSeveralContainers ?? (task?.spec?.containers.length ?? 1) > 1;
+    const several = isOneOfSeveral ? `/${chunk.containerName}` : '';
+    return `${known.serviceName}.${place}${hasTaskIds ? `.${id}` : ''}${several}@${node}`;
   }
 
   #coloured(taskId: string, text: string): string {

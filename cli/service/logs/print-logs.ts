@@ -1,7 +1,7 @@
 /** Flags and output of `service logs` and `stack logs`. */
 import type { Command } from 'commander';
-import { ClusterError, hasCode, messageOf } from '#lib';
-import { ControlService, LogOptions } from '#proto';
+import { ClusterError, UsageError, hasCode, messageOf } from '#lib';
+import { ControlService, LogOptions, compileLogFilter } from '#proto';
 import type { Task } from '#proto';
 import type { Cli } from '../../cli.ts';
 import type { Connection } from '#client/connection';
@@ -16,6 +16,8 @@ export interface LogFlags {
   readonly follow?: boolean;
   readonly tail: string;
   readonly since?: string;
+  readonly until?: string;
+  readonly grep?: string;
   readonly timestamps?: boolean;
   readonly raw?: boolean;
   readonly resolve: boolean;
@@ -31,6 +33,8 @@ export function addLogFlags(command: Command): void {
       '--since <time>',
       'show logs since a timestamp (e.g. 2026-01-31T10:00:00) or relative time (e.g. 10m)',
     )
+    .option('--until <time>', 'show logs before a timestamp or relative time')
+    .option('--grep <pattern>', 'show only lines that match a regular expression (RE2)')
     .option('-t, --timestamps', 'show timestamps')
     .option('--raw', 'print logs unformatted, without task names')
     .option('--no-resolve', 'do not map IDs to names')
@@ -46,11 +50,18 @@ export async function printLogs(
   refs: readonly string[],
   options: LogFlags,
 ): Promise<void> {
+  const { until } = options;
   const request = LogOptions.create({
     follow: options.follow === true,
     isRaw: options.raw === true,
     sinceMs: options.since === undefined ? 0 : parseSince('--since', options.since, cli.clock),
+    // 0 would mean no limit.
+    untilMs: until === undefined ? 0 : Math.max(1, parseSince('--until', until, cli.clock)),
+    grep: options.grep ?? '',
     ...(options.tail === 'all' ? {} : { tail: parseInteger('--tail', options.tail, 0, 1e9) }),
+  });
+  await compileLogFilter(request).catch((error: unknown) => {
+    throw new UsageError(messageOf(error));
   });
   const printer = new LogPrinter({
     isRaw: options.raw === true,
@@ -71,7 +82,7 @@ export async function printLogs(
   try {
     for await (const chunk of mergedChunks(streams, request.follow, cli.signal)) {
       // The task was created later: reload the tasks once.
-      if (options.raw !== true && !printer.knows(chunk.taskId) && !reloadedFor.has(chunk.taskId)) {
+      if (options.raw !== true && !printer.knows(chunk) && !reloadedFor.has(chunk.taskId)) {
         reloadedFor.add(chunk.taskId);
         await refresh();
       }
@@ -87,20 +98,18 @@ export async function printLogs(
   if (hasFailed) throw new ClusterError('UNAVAILABLE', 'the logs of some nodes could not be read');
 }
 
-/** All tasks of the service, or the task itself. */
+/** All tasks of the service, or the task itself. None if there is neither: nodes may have logs of a removed service. */
 async function tasksFor(connection: Connection, ref: string): Promise<readonly Task[]> {
-  let advice = "see 'tsctl service ls'";
   try {
     return await listTasks(connection, { serviceRef: ref, includeHistory: true });
   } catch (error) {
     if (!hasCode(error, 'NOT_FOUND')) throw error;
-    advice = /do you mean .*\?$/.exec(messageOf(error))?.[0] ?? advice;
   }
   try {
     const { task } = await connection.call(ControlService.getTask, { ref });
     return task === undefined ? [] : [task];
   } catch (error) {
     if (!hasCode(error, 'NOT_FOUND')) throw error;
-    throw new ClusterError('NOT_FOUND', `service or task ${ref} not found: ${advice}`);
+    return [];
   }
 }

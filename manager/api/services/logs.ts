@@ -1,19 +1,26 @@
-import { LogOptions } from '#proto';
-import type { CallContext, ServiceLogsRequest, Task } from '#proto';
-import type { ReadTransaction } from '../../store/types.ts';
-import { abortWith } from '../../agent-requests/index.ts';
+import { LogChunk, LogOptions, NodeState, compileLogFilter } from '#proto';
+import type { CallContext, Node, ServiceLogsRequest, Task } from '#proto';
+import { abortWith, untilConnected } from '../../agent-requests/index.ts';
 import type { Channel } from '../../agent-requests/index.ts';
 import { LogReader } from './log-reader.ts';
-import type { LogScope } from './log-reader.ts';
+import { findLogScope } from './log-scope.ts';
 import { withSavedOutputs } from './saved-output.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findScope } from '../../objects/refs.ts';
 
-function scopeOf(tx: ReadTransaction, ref: string): LogScope {
-  const { service, task } = findScope(tx, ref);
-  return task === undefined
-    ? { serviceId: service?.id ?? '', taskId: '' }
-    : { serviceId: task.serviceId, taskId: task.id };
+/** Nodes of this store version keep logs, and say which when they connect. */
+const keepingVersion = 5;
+const missingNodesMax = 10;
+
+/** Nodes that may have logs of any service, since they have not connected to this leader yet. Waits briefly for them. */
+async function missingNodes({ store, work, clock }: ControlOptions): Promise<readonly Node[]> {
+  const isMissing = ({ id, status, description }: Node): boolean =>
+    !work.logs.has(id) &&
+    !work.isConnected(id) &&
+    status?.state !== NodeState.DOWN &&
+    (description?.storeVersion ?? 0) >= keepingVersion;
+  const nodes = store.view((tx) => [...tx.list('node')].filter(isMissing));
+  await untilConnected(work, clock, nodes);
+  return nodes.filter(isMissing);
 }
 
 /** Identifies a client by its credential, or its certificate and host; root on the managers counts as one client. */
@@ -30,10 +37,10 @@ export function logHandlers(options: ControlOptions): Pick<ControlHandlers, 'ser
     async *serviceLogs(request: ServiceLogsRequest, context) {
       await store.readBarrier(context.signal);
       const log = request.options ?? LogOptions.create();
-      const { scope, tasks } = store.view((tx) => {
-        const found = scopeOf(tx, request.ref);
-        return { scope: found, tasks: [...tx.tasksOfService(found.serviceId)] };
-      });
+      await compileLogFilter(log);
+      const missing = await missingNodes(options);
+      const scope = store.view((tx) => findLogScope(tx, options, request.ref, context.caller));
+      const tasks = store.view((tx) => [...tx.tasksOfService(scope.serviceId)]);
       const reader = new LogReader(options, scope, log, clientOf(context));
       abortWith(context.signal, reader.out as Channel<never>);
       const subscription = store.watch(
@@ -49,8 +56,13 @@ export function logHandlers(options: ControlOptions): Pick<ControlHandlers, 'ser
         { only: { kind: 'service', serviceId: scope.serviceId }, name: 'logs' },
       );
       try {
-        reader.ask(tasks);
-        if (!log.follow || scope.taskId !== '') reader.complete();
+        reader.ask(tasks, scope.taskId === '');
+        if (!log.follow || scope.taskId !== '' || scope.isRemoved) reader.complete();
+        const unasked = missing.filter(({ id }) => !tasks.some(({ nodeId }) => nodeId === id));
+        const error = 'the node is not connected: logs of earlier tasks may be missing';
+        if (scope.taskId === '')
+          for (const { id } of unasked.slice(0, missingNodesMax))
+            yield LogChunk.create({ nodeId: id, error });
         yield* withSavedOutputs(options, scope, log, reader.out);
       } finally {
         subscription.cancel();

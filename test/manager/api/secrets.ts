@@ -36,6 +36,8 @@ type Asked = Readonly<Record<string, unknown>>;
 /** A request for each method, in this order; undefined for methods that return secrets on purpose. */
 const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>> = {
   loginRegistry: { registry: 'r.example', auth },
+  createLogDrain: { name: 'central', url: `https://${secret}.example/`, headers: { key: secret } },
+  listLogDrains: {},
   whoAmI: {},
   canI: {},
   listRegistryLogins: {},
@@ -148,6 +150,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   removeSecret: { ref: 'db' },
   removeConfig: { ref: 'app' },
   removeService: { ref: 'web' },
+  removeLogDrain: { name: 'central' },
   logoutRegistry: { registry: 'r.example' },
   removeNode: { ref: 'n1' },
   getJoinTokens: undefined,

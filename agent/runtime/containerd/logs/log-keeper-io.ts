@@ -20,6 +20,7 @@ import { join } from 'node:path';
 import { messageOf } from '#lib';
 import type { Clock, Logger, Timer } from '#lib';
 import { runCommand } from '../../../host/command-io.ts';
+import type { LogFileInfo, LogWatcher } from '../../log-port.ts';
 import { decodeMarks, encodeMark, encodeMarks, marksMax, thinned } from './log-index.ts';
 import type { LogMark } from './log-index.ts';
 
@@ -42,6 +43,9 @@ const clockBackMs = 10_000;
 /** A container's output may arrive up to this long after its exit. */
 const lastOutputMs = 10_000;
 
+/** Generous: most marks take three bytes. */
+const markBytes = 6;
+
 interface LogFile {
   /** Bytes before it were removed. */
   begin: number;
@@ -52,7 +56,8 @@ interface LogFile {
   markCount: number;
   /** The end of the index may be incomplete: a crash or a full disk cut a write off. */
   isTorn: boolean;
-  isShrinking: boolean;
+  /** The removal of its oldest part, while that is in progress. */
+  shrinking: Promise<void> | undefined;
   /** Its container is running. */
   isLive: boolean;
   /** When `isLive` last changed (monotonic clock). */
@@ -60,6 +65,7 @@ interface LogFile {
 }
 
 export class LogKeeper {
+  observer: LogWatcher | undefined;
   readonly #options: LogKeeperOptions;
   readonly #marksFolder: string;
   readonly #files = new Map<string, LogFile>();
@@ -110,7 +116,46 @@ export class LogKeeper {
     this.#growing.add(name);
   }
 
+  files(): readonly LogFileInfo[] {
+    return [...this.#files].map(([name, file]) => infoOf(name, file));
+  }
+
+  /** With the output that has arrived since the last scan. */
+  info(name: string): LogFileInfo | undefined {
+    this.#note(name);
+    const file = this.#files.get(name);
+    return file && infoOf(name, file);
+  }
+
+  /** Bytes before this offset were removed, or are about to be. */
+  begin(name: string): number {
+    return this.#files.get(name)?.begin ?? 0;
+  }
+
+  /** How long ago its container exited; 0 while it runs. */
+  quietMs(name: string): number {
+    const file = this.#files.get(name);
+    return file === undefined || file.isLive ? 0 : this.#options.clock.monotonic() - file.sinceMs;
+  }
+
+  /** Stops scanning a file that nothing writes to any more. */
+  settle(name: string): void {
+    this.#growing.delete(name);
+  }
+
+  /** Removes the oldest lines, so that at most `keptBytes` remain. */
+  async shorten(name: string, keptBytes: number): Promise<void> {
+    const file = this.#files.get(name);
+    if (file === undefined) return;
+    while (file.shrinking !== undefined) await file.shrinking;
+    if (file.sizeBytes - file.begin <= keptBytes) return;
+    file.shrinking = this.#shrink(name, file, keptBytes);
+    await file.shrinking;
+  }
+
   async forget(name: string): Promise<void> {
+    const file = this.#files.get(name);
+    if (file !== undefined) this.observer?.onRemove(infoOf(name, file));
     this.#files.delete(name);
     this.#growing.delete(name);
     await rm(this.path(name), { force: true });
@@ -148,7 +193,7 @@ export class LogKeeper {
     const begin = marks[0]?.offset ?? 0;
     const sinceMs = this.#options.clock.monotonic();
     const counted = { last, markCount: marks.length, isTorn: true, isLive: false, sinceMs };
-    const file = { begin, sizeBytes: last?.offset ?? 0, ...counted, isShrinking: false };
+    const file = { begin, sizeBytes: last?.offset ?? 0, ...counted, shrinking: undefined };
     this.#files.set(name, file);
     this.#growing.add(name);
     try {
@@ -171,8 +216,9 @@ export class LogKeeper {
   }
 
   #bound(name: string, file: LogFile): void {
-    const isTooLarge = file.sizeBytes - file.begin > this.#options.fileBytesMax;
-    if (isTooLarge && !file.isShrinking) void this.#shrink(name, file);
+    const { fileBytesMax } = this.#options;
+    if (file.sizeBytes - file.begin > fileBytesMax)
+      file.shrinking ??= this.#shrink(name, file, Math.floor((fileBytesMax * 2) / 3));
   }
 
   #mark(name: string, file: LogFile, sizeBytes: number, atMs: number): void {
@@ -192,7 +238,9 @@ export class LogKeeper {
       file.isTorn = true;
       this.#options.log.warn('writing the log index failed', { file: name, err: error });
     }
+    const newBytes = sizeBytes - file.sizeBytes;
     file.sizeBytes = sizeBytes;
+    this.observer?.onOutput(newBytes);
   }
 
   /**
@@ -257,16 +305,20 @@ export class LogKeeper {
    * Frees the blocks of the oldest part. The file keeps its length, so that the shim and readers continue at the same
    * offsets and no output is lost.
    */
-  async #shrink(name: string, file: LogFile): Promise<void> {
-    file.isShrinking = true;
+  async #shrink(name: string, file: LogFile, keptBytes: number): Promise<void> {
     let isShorter = false;
-    const { fileBytesMax, log } = this.#options;
+    const { log } = this.#options;
+    const isRemoved = (): boolean => this.#files.get(name) !== file;
     try {
-      const keptFrom = file.sizeBytes - Math.floor((fileBytesMax * 2) / 3);
-      const begin = await this.#nextLine(name, keptFrom);
+      const begin = Math.min(
+        await this.#nextLine(name, file.sizeBytes - keptBytes),
+        file.sizeBytes,
+      );
+      if (isRemoved()) return;
       const length = Math.floor(begin / blockBytes) * blockBytes;
       // The index first, so that readers never start in the hole.
       this.#dropMarks(name, file, begin);
+      if (length === 0) return;
       const punched = await runCommand([
         'fallocate',
         '--punch-hole',
@@ -275,7 +327,7 @@ export class LogKeeper {
         this.path(name),
       ]);
       isShorter = punched.exitCode === 0;
-      if (isShorter) return;
+      if (isShorter || isRemoved()) return;
       log.warn('file system does not support holes, log emptied', {
         file: name,
         err: punched.stderr.trim(),
@@ -284,11 +336,11 @@ export class LogKeeper {
       await rm(this.#marksPath(name), { force: true });
       Object.assign(file, { begin: 0, sizeBytes: 0, last: undefined, markCount: 0 });
     } catch (error) {
-      log.warn('truncating the log failed', { file: name, err: error });
+      if (!isRemoved()) log.warn('truncating the log failed', { file: name, err: error });
     } finally {
-      file.isShrinking = false;
+      file.shrinking = undefined;
       // Handles output that arrived in the meantime, possibly this container's last.
-      if (isShorter && this.#files.get(name) === file) this.#bound(name, file);
+      if (isShorter && !isRemoved()) this.#bound(name, file);
     }
   }
 
@@ -321,4 +373,11 @@ export class LogKeeper {
       await handle.close();
     }
   }
+}
+
+function infoOf(name: string, { begin, sizeBytes, markCount, last, isLive }: LogFile): LogFileInfo {
+  const outputBlocks = Math.ceil(sizeBytes / blockBytes) - Math.floor(begin / blockBytes);
+  const diskBytes = (outputBlocks + Math.ceil((markCount * markBytes) / blockBytes)) * blockBytes;
+  const containerId = name.slice(0, name.lastIndexOf('.'));
+  return { name, containerId, begin, end: sizeBytes, diskBytes, lastAtMs: last?.atMs ?? 0, isLive };
 }

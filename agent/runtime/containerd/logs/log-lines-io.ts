@@ -66,6 +66,8 @@ export interface LineReaderOptions {
   readonly offset: number;
   /** Keep the carriage return at the end of lines. */
   readonly isRaw: boolean;
+  /** The current start of the log: before it, the file reads as zeros. */
+  readonly begin: () => number;
 }
 
 /** Continues where it stopped. A last line without newline is returned only with `isLast`. */
@@ -85,6 +87,11 @@ export class LineReader {
     return this.#options.stream;
   }
 
+  /** The offset after the last record. */
+  get offset(): number {
+    return this.#offset - this.#held.length;
+  }
+
   /** Lines up to the offset `end`; `isLast`: also a last line without newline. */
   async *lines(end: number, marks: readonly LogMark[], isLast: boolean): AsyncGenerator<LogRecord> {
     // The log was emptied, or its oldest part was freed.
@@ -97,6 +104,10 @@ export class LineReader {
       while (this.#offset < end) {
         const part = await readAt(handle, this.#offset, Math.min(readBytes, end - this.#offset));
         if (part.length === 0) break;
+        if (this.#options.begin() > this.#offset) {
+          this.#restart(this.#options.begin());
+          continue;
+        }
         let position = this.#offset - this.#held.length;
         this.#held = Buffer.concat([this.#held, part]);
         this.#offset += part.length;

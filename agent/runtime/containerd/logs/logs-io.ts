@@ -4,12 +4,13 @@ import { mkdir, open as openFile } from 'node:fs/promises';
 import { Wakeup, ClusterError, sleep } from '#lib';
 import type { Clock, Logger } from '#lib';
 import { LogStream } from '#proto';
-import type { LogOptions } from '#proto';
-import type { LogRecord } from '../../port.ts';
+import type { KeptLog, LogOptions, LogState } from '#proto';
+import type { LogFileInfo, LogPart, LogRecord, LogStore, LogWatcher } from '../../log-port.ts';
 import { offsetSince } from './log-index.ts';
 import { LogKeeper } from './log-keeper-io.ts';
 import { LineReader, lineStart, tailOffset } from './log-lines-io.ts';
 import { mergeByTime } from './log-merge.ts';
+import { LogRecords } from './log-records-io.ts';
 import { LogSelection, sinceOf } from './log-selection.ts';
 
 export interface ContainerLogsOptions {
@@ -23,6 +24,7 @@ export interface ContainerLogsOptions {
 const defaultFileBytesMax = 30 << 20;
 /** After an exit was reported the shim still copies the rest of the output. */
 const outputDrainMs = 100;
+const partBytesMax = 256 << 10;
 const streams = [LogStream.STDOUT, LogStream.STDERR] as const;
 
 type Ends = ReadonlyMap<LogStream, number>;
@@ -33,9 +35,10 @@ export interface LogTargets {
   readonly stderr: string;
 }
 
-export class ContainerLogs {
+export class ContainerLogs implements LogStore {
   readonly #options: ContainerLogsOptions;
   readonly #keeper: LogKeeper;
+  readonly #records: LogRecords;
   /** Containers whose log may still grow, so that `follow` waits for more. */
   readonly #live = new Set<string>();
 
@@ -43,11 +46,15 @@ export class ContainerLogs {
     this.#options = options;
     const { fileBytesMax = defaultFileBytesMax } = options;
     this.#keeper = new LogKeeper({ ...options, fileBytesMax });
+    this.#records = new LogRecords(options.folder);
   }
 
   /** Call this first, once. */
   start(): void {
     this.#keeper.start();
+    this.#records.load(this.#options.clock.now());
+    for (const id of this.kept.keys())
+      for (const stream of streams) this.#keeper.settle(nameOf(id, stream));
   }
 
   async stop(): Promise<void> {
@@ -57,6 +64,8 @@ export class ContainerLogs {
   /** Creates the files that the shim appends to. */
   async open(id: string, tty: boolean): Promise<LogTargets> {
     await mkdir(this.#options.folder, { recursive: true, mode: 0o700 });
+    // A cluster that was restored from a backup may assign a task again.
+    this.#records.remove(id);
     const names = tty ? [nameOf(id, LogStream.STDOUT)] : streams.map((one) => nameOf(id, one));
     for (const name of names) {
       const handle = await openFile(this.#keeper.path(name), 'a', 0o600);
@@ -89,6 +98,62 @@ export class ContainerLogs {
   async remove(id: string): Promise<void> {
     this.#live.delete(id);
     for (const stream of streams) await this.#keeper.forget(nameOf(id, stream));
+    this.#records.remove(id);
+  }
+
+  get kept(): ReadonlyMap<string, KeptLog> {
+    return this.#records.kept;
+  }
+
+  files(): readonly LogFileInfo[] {
+    return this.#keeper.files();
+  }
+
+  async keep(id: string, kept: KeptLog): Promise<void> {
+    if (this.kept.has(id)) return;
+    const hasOutput = streams.some((one) => (this.#keeper.info(nameOf(id, one))?.end ?? 0) > 0);
+    try {
+      if (hasOutput) this.#records.add(id, kept);
+    } catch (error) {
+      this.#options.log.warn('keeping a log failed', { containerId: id, err: error });
+    }
+    if (!this.kept.has(id)) await this.remove(id);
+  }
+
+  shorten(name: string, bytes: number): Promise<void> {
+    return this.#keeper.shorten(name, bytes);
+  }
+
+  offsetSince(name: string, sinceMs: number): number {
+    const marks = this.#keeper.marks(name);
+    return (marks[0]?.atMs ?? sinceMs) >= sinceMs ? 0 : offsetSince(marks, sinceMs);
+  }
+
+  async readFrom(name: string, offset: number, linesMax: number): Promise<LogPart> {
+    const marks = this.#keeper.marks(name);
+    const fileEnd = marks.at(-1)?.offset ?? 0;
+    const end = Math.min(fileEnd, offset + partBytesMax);
+    if (end <= offset) return { records: [], offset };
+    const stream = streams.find((one) => name.endsWith(nameOf('', one))) ?? LogStream.STDOUT;
+    const reader = this.#reader(name, stream, offset, false);
+    const isLast = end === fileEnd && this.#keeper.quietMs(name) > outputDrainMs;
+    const records: LogRecord[] = [];
+    for await (const record of reader.lines(end, marks, isLast))
+      if (records.push(record) >= linesMax) break;
+    if (this.#keeper.begin(name) > offset) return { records: [], offset };
+    return { records, offset: reader.offset };
+  }
+
+  watch(watcher: LogWatcher): void {
+    this.#keeper.observer = watcher;
+  }
+
+  loadState(): LogState | undefined {
+    return this.#records.loadState();
+  }
+
+  saveState(state: LogState): void {
+    this.#records.saveState(state);
   }
 
   /**
@@ -157,10 +222,14 @@ export class ContainerLogs {
         const since = await lineStart(path, begin, wanted);
         const tail =
           options.tail === undefined ? begin : await tailOffset(path, begin, end, options.tail);
-        const offset = Math.max(since, tail);
-        return new LineReader({ path, stream, offset, isRaw: options.isRaw });
+        return this.#reader(name, stream, Math.max(since, tail), options.isRaw);
       }),
     );
+  }
+
+  #reader(name: string, stream: LogStream, offset: number, isRaw: boolean): LineReader {
+    const begin = (): number => this.#keeper.begin(name);
+    return new LineReader({ path: this.#keeper.path(name), stream, offset, isRaw, begin });
   }
 
   /** How many of the first lines exceed the requested tail. */

@@ -1,0 +1,19 @@
+import { LogOrigin } from '#proto';
+import type { Task } from '#proto';
+import { stackLabel } from '#spec/stack-label';
+
+export function originOf(task: Task): LogOrigin {
+  return LogOrigin.create({
+    serviceId: task.serviceId,
+    serviceName: task.serviceName,
+    stack: task.labels[stackLabel] ?? '',
+    slot: task.slot,
+    hasSeveralContainers: (task.spec?.containers.length ?? 1) > 1,
+  });
+}
+
+/** The parts of `<task id>.<container name>`. */
+export function namesIn(containerId: string): { taskId: string; containerName: string } {
+  const dot = containerId.indexOf('.');
+  return { taskId: containerId.slice(0, dot), containerName: containerId.slice(dot + 1) };
+}
