@@ -139,7 +139,7 @@ test('the logs of the requested tasks are sent', async (t) => {
   const world = new WorkWorld();
   await world.running('t1');
   await world.running('t2');
-  const logs = { taskIds: ['t1', 'elsewhere'], options: LogOptions.create() };
+  const logs = { serviceId: '', taskIds: ['t1', 'elsewhere'], options: LogOptions.create() };
   const stream = world.request({ kind: 'logs', logs });
   await world.clock.until(() => stream.isClosed, 10_000);
   t.deepEqual(stream.received, ['id', 'log main started serve', 'done']);
@@ -148,7 +148,7 @@ test('the logs of the requested tasks are sent', async (t) => {
 test('followed logs continue until the manager closes the stream', async (t) => {
   const world = new WorkWorld();
   await world.running('t1');
-  const logs = { taskIds: ['t1'], options: LogOptions.create({ follow: true }) };
+  const logs = { serviceId: '', taskIds: ['t1'], options: LogOptions.create({ follow: true }) };
   const stream = world.request({ kind: 'logs', logs });
   await world.clock.advance(5_000);
   t.false(stream.isClosed);
@@ -162,7 +162,7 @@ test('followed logs continue until the manager closes the stream', async (t) => 
 test('a request is cancelled by its id, and all of them by a new session', async (t) => {
   const world = new WorkWorld();
   await world.running('t1');
-  const logs = { taskIds: ['t1'], options: LogOptions.create({ follow: true }) };
+  const logs = { serviceId: '', taskIds: ['t1'], options: LogOptions.create({ follow: true }) };
   const first = world.request({ kind: 'logs', logs });
   const second = world.request({ kind: 'logs', logs });
   await world.clock.advance(1_000);
@@ -263,7 +263,7 @@ test('an image is pulled with progress, listed and removed', async (t) => {
 test('concurrent requests are limited, and a repeated request is handled once', async (t) => {
   const world = new WorkWorld();
   await world.running('t1');
-  const logs = { taskIds: ['t1'], options: LogOptions.create({ follow: true }) };
+  const logs = { serviceId: '', taskIds: ['t1'], options: LogOptions.create({ follow: true }) };
   for (let count = 0; count < requestsMax; count++) world.request({ kind: 'logs', logs });
   world.handler.begin(WorkRequest.create({ id: 'w1', kind: { kind: 'logs', logs } }));
   t.is(world.streams.length, requestsMax);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { ClusterError } from '#lib';
 import {
+  Cluster,
   ControlService,
   GetClusterResponse,
   GetTaskResponse,
@@ -11,6 +12,7 @@ import {
   ListNodesResponse,
   ListTasksResponse,
   LogChunk,
+  LogOrigin,
   LogStream,
   Node,
   NodeDescription,
@@ -54,16 +56,35 @@ test('each line names its task, and standard output and error stay separate', as
   t.is(err, 'web.12.bbbbbbbbbbbb@host2 | two\n');
 });
 
-test('an unknown name may refer to a service or a task', async (t) => {
-  const missing = (): never => {
-    throw new ClusterError('NOT_FOUND', 'none');
+test("an unknown name gets the managers' error, since nodes may have logs of a removed service", async (t) => {
+  const missing = (message: string) => (): never => {
+    throw new ClusterError('NOT_FOUND', message);
   };
   const daemon = logDaemon([])
-    .on(ControlService.listTasks, missing)
-    .on(ControlService.getTask, missing);
+    .on(ControlService.listTasks, missing('no service'))
+    .on(ControlService.getTask, missing('no task'))
+    .on(ControlService.serviceLogs, missing('service or task "wbe" not found'));
   const { code, err } = await tsctl(daemon, ['service', 'logs', 'wbe']);
   t.is(code, 1);
-  t.is(err, "tsctl: service or task wbe not found: see 'tsctl service ls'\n");
+  t.is(err, 'tsctl: service or task "wbe" not found\n');
+});
+
+test('a search is sent only to managers that know it, and names tasks that left the history', async (t) => {
+  const origin = LogOrigin.create({ serviceName: 'web', slot: 3 });
+  const search = async (storeVersion: number, grep = 'pa.ic') => {
+    const daemon = logDaemon([chunk('c'.repeat(25), 'panic', { origin })]).on(
+      ControlService.getCluster,
+      () => GetClusterResponse.create({ cluster: Cluster.create({ storeVersion }) }),
+    );
+    const outcome = await tsctl(daemon, ['service', 'logs', '--grep', grep, '--until=1m', 'web']);
+    return { ...outcome, request: daemon.requests.at(-1)?.request };
+  };
+  t.like(await search(5), {
+    out: 'web.3.cccccccccccc@host2 | panic\n',
+    request: { options: { grep: 'pa.ic', untilMs: startMs - 60_000 } },
+  });
+  t.regex((await search(4)).err, /searching logs needs cluster version 5/);
+  t.like(await search(5, '['), { code: 2, out: '' });
 });
 
 test('raw lines are unchanged, and timestamps are in front of the line', async (t) => {

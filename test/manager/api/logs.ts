@@ -1,5 +1,15 @@
 import test from 'ava';
 import { LogOptions, ServiceLogsRequest, Task, TaskState, TaskStatus, WorkRequest } from '#proto';
+import {
+  CreateLogDrainRequest,
+  LogChunk,
+  LogOrigin,
+  LogReport,
+  NodeDescription,
+  Role,
+} from '#proto';
+import type { Caller } from '#proto';
+import { aCaller, aGrant } from '../../_support/callers.ts';
 import { aCall, aReadyNode, aSpec, makeTestControl, refusal } from '../../_support/control.ts';
 import type { TestControl } from '../../_support/control.ts';
 import { FakeWorker } from '../../_support/fake-worker.ts';
@@ -32,16 +42,13 @@ async function make(): Promise<Own> {
 }
 
 /** Reads the response stream in the background. */
-function open(own: Own, ref: string, options: Partial<LogOptions> = {}) {
+function open(own: Own, ref: string, options: Partial<LogOptions> = {}, caller?: Caller) {
   const lines: string[] = [];
   const abort = new AbortController();
   const request = ServiceLogsRequest.create({ ref, options: LogOptions.create(options) });
   const ended = refusal(
     (async () => {
-      for await (const chunk of own.control.serviceLogs(
-        request,
-        aCall({ kind: 'local' }, abort.signal),
-      )) {
+      for await (const chunk of own.control.serviceLogs(request, aCall(caller, abort.signal))) {
         const text = chunk.error === '' ? new TextDecoder().decode(chunk.line) : chunk.error;
         lines.push(`${chunk.nodeId}/${chunk.taskId}: ${text}`);
       }
@@ -274,4 +281,157 @@ test('a slow reader loses no lines', async (t) => {
     count++;
   }
   t.is(count, 900, 'nothing is lost on the way');
+});
+
+/** A node that has logs of earlier tasks, which it sends for any request with a service. */
+function keeping(
+  own: Own,
+  nodeId: string,
+  kept: readonly (readonly [string, Partial<LogOrigin>])[],
+) {
+  const services = kept.map(([, { serviceId = '' }]) => ({ id: serviceId, name: 'web' }));
+  own.work.logs.set(nodeId, LogReport.create({ services }));
+  return new FakeWorker(own.work, nodeId, (stream) => {
+    for (const [taskId, origin] of kept) {
+      const chunk = { taskId, line: Buffer.from('old'), origin: LogOrigin.create(origin) };
+      stream.say({ kind: 'log', log: LogChunk.create(chunk) });
+    }
+    stream.done();
+  });
+}
+
+async function removeTasks({ store }: Own): Promise<void> {
+  await store.update((tx) => ['t1', 't2'].forEach((id) => tx.remove('task', id)));
+}
+
+test('without tasks, only the nodes that have logs of the service are asked', async (t) => {
+  const own = await make();
+  await removeTasks(own);
+  const { serviceId } = own;
+  const holder = keeping(own, 'n1', [
+    ['k1', { serviceId }],
+    ['k2', { serviceId: 'earlier-web' }],
+  ]);
+  const other = keeping(own, 'n2', [['k3', { serviceId: 'earlier-web' }]]);
+  const logs = open(own, 'web', { grep: 'o.d' });
+  t.is(await logs.ended, 'accepted');
+  t.deepEqual(logs.lines, ['n1/k1: old']);
+  t.like(holder.requests[0]?.kind, { logs: { serviceId, options: { grep: 'o.d' } } });
+  t.is(other.requests.length, 0);
+});
+
+test('a node cannot send lines as those of a task on another node', async (t) => {
+  const own = await make();
+  keeping(own, 'n1', [['t2', { serviceId: own.serviceId }]]);
+  keeping(own, 'n2', []);
+  const logs = open(own, 'web');
+  t.is(await logs.ended, 'accepted');
+  t.deepEqual(logs.lines, []);
+});
+
+test('a role in one stack reads neither earlier tasks of another stack nor removed services', async (t) => {
+  const own = await make();
+  await removeTasks(own);
+  const spec = aSpec({ name: 'shop_web', labels: { 'com.docker.stack.namespace': 'shop' } });
+  const serviceId = (await own.control.createService({ spec }, aCall())).service?.id ?? '';
+  keeping(own, 'n1', [
+    ['k1', { serviceId, stack: 'shop' }],
+    ['k2', { serviceId, stack: 'bank' }],
+    ['k3', { serviceId: 'removed-service', stack: 'shop' }],
+  ]);
+  const { caller } = await aCaller(own.store, [aGrant(Role.OPERATOR, 'shop')]);
+  const logs = open(own, 'shop_web', {}, caller);
+  t.is(await logs.ended, 'accepted');
+  t.deepEqual(logs.lines, ['n1/k1: old']);
+  t.regex(await open(own, 'removed-service', {}, caller).ended, /^NOT_FOUND.*service ls'$/);
+});
+
+test('a removed service is read by its id, which the error for its name gives', async (t) => {
+  const own = await make();
+  await removeTasks(own);
+  await own.store.update((tx) => tx.remove('service', own.serviceId));
+  keeping(own, 'n1', [['k1', { serviceId: own.serviceId }]]);
+  const [, id = ''] =
+    /it was removed.*'tsctl service logs (\w+)'$/.exec(await open(own, 'web').ended) ?? [];
+  const logs = open(own, id, { follow: true });
+  t.is(await logs.ended, 'accepted');
+  t.deepEqual(logs.lines, ['n1/k1: old']);
+});
+
+test('after an election the call waits for nodes, and names one that stays away', async (t) => {
+  const own = await make();
+  await removeTasks(own);
+  const description = NodeDescription.create({ storeVersion: 5 });
+  await own.store.update((tx) => {
+    for (const node of tx.list('node')) tx.update('node', { ...node, description });
+  });
+  const logs = open(own, 'web');
+  await own.clock.advance(1000);
+  keeping(own, 'n1', [['k1', { serviceId: own.serviceId }]]);
+  t.is(await own.clock.resolve(logs.ended, 4000), 'accepted');
+  t.deepEqual(logs.lines, [
+    'n2/: the node is not connected: logs of earlier tasks may be missing',
+    'n1/k1: old',
+  ]);
+});
+
+test('an older agent, which would ignore a filter, is not asked', async (t) => {
+  const own = await make();
+  const old = new FakeWorker(own.work, 'n1', (stream) => stream.line('t1', 'unfiltered').done());
+  for (const options of [{ grep: 'x', follow: true }, { untilMs: 5 }]) {
+    const logs = open(own, 't1', options);
+    t.is(await logs.ended, 'accepted');
+    t.deepEqual(logs.lines, [
+      'n1/: this node cannot search its logs: update its tesserad, or omit --grep and --until',
+    ]);
+  }
+  t.is(old.requests.length, 0);
+});
+
+test('filters that cannot be used are refused', async (t) => {
+  const own = await make();
+  for (const [options, reason] of [
+    [{ grep: '(a' }, /not a valid RE2 expression \(missing closing \)/],
+    [{ grep: '(a)\\1' }, /not a valid RE2 expression/],
+    [{ grep: 'a'.repeat(513) }, /longer than 512/],
+    [{ grep: '[ab]{900}' }, /too complex/],
+    [{ untilMs: 5, follow: true }, /cannot be used with --follow/],
+    [{ untilMs: 5, sinceMs: 5 }, /later than --since/],
+  ] as const)
+    t.regex(await open(own, 'web', options).ended, reason);
+});
+
+test('drains are checked without repeating their secrets, and listed with their failures', async (t) => {
+  const own = await make();
+  const create = (init: Partial<CreateLogDrainRequest>): Promise<string> => {
+    const request = { name: 'central', url: 'https://hunter2.example/', ...init };
+    return refusal(own.control.createLogDrain(CreateLogDrainRequest.create(request), aCall()));
+  };
+  for (const init of [
+    { name: 'https://hunter2.example' },
+    { url: 'hunter2' },
+    { url: 'ftp://hunter2.example' },
+    { url: 'syslog+tcp://logs.example/hunter2' },
+    { url: 'syslog+udp://logs.example', headers: { key: 'hunter2' } },
+    { headers: { key: 'hunter2\r\nother: 1' } },
+    { headers: { 'Content-Length': '1' } },
+    { headers: { key: 'hunter2'.repeat(3_000) } },
+    { caPem: 'hunter2' },
+  ])
+    t.regex(await create(init), /^INVALID_SPEC: (?!.*hunter2)/s);
+  t.is(await create({}), 'accepted');
+  t.regex(await create({}), /^ALREADY_EXISTS/);
+  const createdAtMs = own.clock.now();
+  await own.clock.advance(1000);
+  t.is(await create({ url: 'syslog+tls://[::1]', replace: true }), 'accepted');
+  keeping(own, 'n1', []);
+  const drains = [{ name: 'central', error: 'connection refused', droppedBytes: 7 }];
+  own.work.logs.set('n1', LogReport.create({ drains }));
+  new FakeWorker(own.work, 'n2');
+  const [listed] = (await own.control.listLogDrains({}, aCall())).drains;
+  t.like(listed, { type: 'syslog+tls', createdAtMs, droppedBytes: 7, failingNodes: 2 });
+  t.deepEqual(
+    listed?.failures.map(({ error }) => error),
+    ['connection refused', 'its tesserad is too old: update it'],
+  );
 });
