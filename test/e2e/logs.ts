@@ -27,40 +27,57 @@ const shell = async (script: string): Promise<string[]> =>
 const search = async (...args: readonly string[]): Promise<string[]> =>
   linesOf(await lab.tsctl(['service', 'logs', ...args]));
 
-test.serial('after 50 crashes and a restart of all daemons, a search finds the first', async (t) => {
-  const script = [
-    'mkdir /shared/first 2>/dev/null && echo "panic: the first crash, $TESSERA_TASK_ID"',
-    'echo "crash of $TESSERA_TASK_ID"',
-    'echo $TESSERA_TASK_ID >>/shared/crashes',
-    'exit 1',
-  ].join('; ');
-  await lab.tsctl([
-    ...[...create, ...shared, '--name', 'crash', '--replicas', '4'],
-    ...['--restart-delay', '10ms', '--restart-max-delay', '10ms'],
-    ...['busybox:latest', 'sh', '-c', script],
-  ]);
-  const crashes = (): Promise<string[]> => shell('cat /run/shared/crashes');
-  await poll('50 crashes', async () => (await crashes()).length >= 50, patient);
-  await lab.tsctl(['service', 'scale', 'crash=0']);
-  await lab.awaitRunning('crash', 0, { hosts: ['host2'] });
-  crashed = await crashes();
-  const faults = new LabFaults(lab);
-  for (const host of lab.hosts) faults.signal(host, 'SIGKILL');
-  const found = await poll('an answer', () => search('--grep', 'panic: .* first', 'crash'), patient);
-  t.log(`${crashed.length} crashes; ${found.join()}`);
-  t.is(found.length, 1);
-  const [, prefix = '-', id = ''] = /^crash\.\d\.(\w+)@host2 \| .*, (\w+)$/.exec(found[0] ?? '') ?? [];
-  t.true(id.startsWith(prefix) && crashed.slice(0, 4).includes(id));
-  t.not((await lab.tryTsctl(['service', 'logs', id])).exitCode, 0, 'its task has left the history');
-  const all = await search('--raw', '--grep', '^crash of', 'crash');
-  t.deepEqual(crashed.filter((one) => !all.includes(`crash of ${one}`)), []);
-  t.is(new Set(all).size, all.length);
-  t.deepEqual(await search('--until', '1h', 'crash'), []);
-});
+test.serial(
+  'after 50 crashes and a restart of all daemons, a search finds the first',
+  async (t) => {
+    const script = [
+      'mkdir /shared/first 2>/dev/null && echo "panic: the first crash, $TESSERA_TASK_ID"',
+      'echo "crash of $TESSERA_TASK_ID"',
+      'echo $TESSERA_TASK_ID >>/shared/crashes',
+      'exit 1',
+    ].join('; ');
+    await lab.tsctl([
+      ...[...create, ...shared, '--name', 'crash', '--replicas', '4'],
+      ...['--restart-delay', '10ms', '--restart-max-delay', '10ms'],
+      ...['busybox:latest', 'sh', '-c', script],
+    ]);
+    const crashes = (): Promise<string[]> => shell('cat /run/shared/crashes');
+    await poll('50 crashes', async () => (await crashes()).length >= 50, patient);
+    await lab.tsctl(['service', 'scale', 'crash=0']);
+    await lab.awaitRunning('crash', 0, { hosts: ['host2'] });
+    crashed = await crashes();
+    const faults = new LabFaults(lab);
+    for (const host of lab.hosts) faults.signal(host, 'SIGKILL');
+    const found = await poll(
+      'an answer',
+      () => search('--grep', 'panic: .* first', 'crash'),
+      patient,
+    );
+    t.log(`${crashed.length} crashes; ${found.join()}`);
+    t.is(found.length, 1);
+    const [, prefix = '-', id = ''] =
+      /^crash\.\d\.(\w+)@host2 \| .*, (\w+)$/.exec(found[0] ?? '') ?? [];
+    t.true(id.startsWith(prefix) && crashed.slice(0, 4).includes(id));
+    t.not(
+      (await lab.tryTsctl(['service', 'logs', id])).exitCode,
+      0,
+      'its task has left the history',
+    );
+    const all = await search('--raw', '--grep', '^crash of', 'crash');
+    t.deepEqual(
+      crashed.filter((one) => !all.includes(`crash of ${one}`)),
+      [],
+    );
+    t.is(new Set(all).size, all.length);
+    t.deepEqual(await search('--until', '1h', 'crash'), []);
+  },
+);
 
 test.serial('a drain that comes back gets the lines that waited for it', async (t) => {
   const listed = (): Promise<string> => lab.tsctl(['log-drain', 'ls']);
-  await poll('the failure', async () => /Failing on host2: connection refused/.test(await listed()));
+  await poll('the failure', async () =>
+    /Failing on host2: connection refused/.test(await listed()),
+  );
   // The next attempt may be half a minute away.
   const receiver = `
     const missing = new Set(process.argv.slice(1));
