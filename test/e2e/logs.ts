@@ -58,11 +58,7 @@ test.serial(
     const [, prefix = '-', id = ''] =
       /^crash\.\d\.(\w+)@host2 \| .*, (\w+)$/.exec(found[0] ?? '') ?? [];
     t.true(id.startsWith(prefix) && crashed.slice(0, 4).includes(id));
-    t.not(
-      (await lab.tryTsctl(['service', 'logs', id])).exitCode,
-      0,
-      'its task has left the history',
-    );
+    t.not((await lab.tryTsctl(['service', 'logs', id])).code, 0, 'its task has left the history');
     const all = await search('--raw', '--grep', '^crash of', 'crash');
     t.deepEqual(
       crashed.filter((one) => !all.includes(`crash of ${one}`)),
