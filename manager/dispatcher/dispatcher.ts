@@ -394,7 +394,7 @@ export class Dispatcher {
     this.#flush.fireWithin(coalesceMs);
   }
 
-  /** The task's stop may now be sent to its agent. */
+  /** The task's stop or start may now be sent to its agent. */
   #released(taskId: string): void {
     const task = this.#options.store.view((tx) => tx.get('task', taskId));
     if (task !== undefined) this.#mark(task.nodeId, taskId);

@@ -1,14 +1,15 @@
 import { ClusterError, Pacer } from '#lib';
 import type { Clock, Metrics, Ms } from '#lib';
 import { ManagerMessage, NetworkChanges, NodeState, ProxySettings, TaskState } from '#proto';
-import { encodedBy, stopGraceMsOf, writtenMountsOf } from '#proto';
-import type { Mount, Task } from '#proto';
+import { encodedBy, stopGraceMsOf } from '#proto';
+import type { Task } from '#proto';
 import type { ReadTransaction, Store, StoreEvent } from '../store/types.ts';
 import { isToStop, mayHaveRequests, usesNetworks } from './network-content.ts';
 import { NetworkIndex } from './network-index.ts';
 import { PartWriter, merged } from './network-parts.ts';
 import type { ChangeBody, Part } from './network-parts.ts';
 import { DeferredStops } from './deferred-stops.ts';
+import { isHandingOver, LeavingWriters } from './leaving-writers.ts';
 import type { NetworkPublication } from './network-publication.ts';
 import { RequestDrains } from './request-drains.ts';
 import { RoutePublication } from './route-publication.ts';
@@ -31,7 +32,7 @@ export interface NetworkFeedOptions {
   readonly metrics: Metrics;
   /** There are changes: call `flush` within this time. */
   readonly wake: (delayMs: Ms) => void;
-  /** The task's stop may now be sent to its agent. */
+  /** The task's stop or start may now be sent to its agent. */
   readonly release: (taskId: string) => void;
 }
 
@@ -93,6 +94,7 @@ export class NetworkFeed {
   readonly #stops: DeferredStops;
   readonly #routes: RoutePublication;
   readonly #drains: RequestDrains;
+  readonly #writers = new LeavingWriters();
   /** The agents that routes are published to. */
   readonly #proxies = new Set<Follower>();
   /** Nodes that may have to start or stop their proxy. */
@@ -113,7 +115,11 @@ export class NetworkFeed {
 
   constructor(options: NetworkFeedOptions) {
     this.#options = options;
-    const { clock, metrics, release } = options;
+    const { clock, metrics } = options;
+    const release = (taskId: string): void => {
+      options.release(taskId);
+      this.#releaseNextWriters(taskId);
+    };
     this.#stops = new DeferredStops({ clock, metrics, release });
     this.#drains = new RequestDrains({ clock, metrics, release });
     this.#routes = new RoutePublication({
@@ -136,7 +142,7 @@ export class NetworkFeed {
       ingressChanged: (networkId) => {
         for (const nodeId of this.#followers.keys()) this.#move(nodeId, networkId);
       },
-      stopping: (task) => this.#stopping(task),
+      stopping: (tx, task) => this.#stopping(tx, task),
     });
   }
 
@@ -179,6 +185,7 @@ export class NetworkFeed {
           if (task !== undefined && isToStop(task) && task.status?.state === TaskState.RUNNING)
             this.#stops.defer(id, [neverPublished]);
           if (task !== undefined && isToStop(task)) this.#drain(tx, task);
+          if (task !== undefined && this.#isDeferred(id)) this.#writers.add(task);
         };
   }
 
@@ -186,6 +193,7 @@ export class NetworkFeed {
     this.#term++;
     this.#stops.clear();
     this.#drains.clear();
+    this.#writers.clear();
     this.#proxies.clear();
     this.#movedProxies.clear();
     this.#followers.clear();
@@ -211,7 +219,9 @@ export class NetworkFeed {
       if (kind === 'remove' || !usesNetworks(object)) {
         this.#stops.cancel(object.id);
         this.#drains.cancel(object.id);
+        this.#releaseNextWriters(object.id);
       } else if (isToStop(object) && old !== undefined && !isToStop(old)) this.#drain(tx, object);
+      if (this.#isDeferred(object.id)) this.#writers.add(object);
     }
   }
 
@@ -257,11 +267,20 @@ export class NetworkFeed {
       this.#drains.drained(listener.nodeId, taskIds);
   }
 
-  /** The task as it should be sent to its agent: still running while its stop is deferred. */
+  /** The task as it should be sent to its agent: still running while its stop is deferred, and only ready while its start is. */
   asPublished(task: Task): Task {
-    const isDeferred = this.#stops.has(task.id) || this.#drains.has(task.id);
-    if (!isDeferred || !isToStop(task)) return task;
+    if (this.#writers.defersStart(task)) return { ...task, desiredState: TaskState.READY };
+    if (!this.#isDeferred(task.id) || !isToStop(task)) return task;
     return { ...task, desiredState: TaskState.RUNNING };
+  }
+
+  #isDeferred(taskId: string): boolean {
+    return this.#stops.has(taskId) || this.#drains.has(taskId);
+  }
+
+  #releaseNextWriters(taskId: string): void {
+    if (this.#isDeferred(taskId)) return;
+    for (const id of this.#writers.delete(taskId)) this.#options.release(id);
   }
 
   /** Publishes all changes. Call it before sending the assignments of the same commits. */
@@ -338,7 +357,7 @@ export class NetworkFeed {
   }
 
   #drain(tx: ReadTransaction, task: Task): void {
-    if (!mayHaveRequests(tx, task) || isHandingOver(task)) return;
+    if (!mayHaveRequests(tx, task) || isHandingOver(tx, task)) return;
     const isUp = (id: string): boolean => tx.get('node', id)?.status?.state !== NodeState.DOWN;
     this.#drains.begin(task.id, [...this.#routes.nodeIds].filter(isUp), stopGraceMsOf(task.spec));
     this.#options.wake(urgentMs);
@@ -390,8 +409,8 @@ export class NetworkFeed {
     this.#options.wake(urgentMs);
   }
 
-  #stopping(task: Task): void {
-    if (isHandingOver(task)) return;
+  #stopping(tx: ReadTransaction, task: Task): void {
+    if (isHandingOver(tx, task)) return;
     this.#stops.defer(
       task.id,
       task.networks.map(({ networkId }) => networkId),
@@ -414,13 +433,6 @@ export class NetworkFeed {
 const neverPublished = '';
 
 const noChanges: ChangeBody = NetworkChanges.create();
-
-/** Another service may take its volume over, and waits only for tasks that the node knows to be stopping. */
-function isHandingOver(task: Task): boolean {
-  const isHandedOver = ({ source, isShared }: Mount): boolean =>
-    !isShared && !source.includes('{{');
-  return task.desiredState === TaskState.REMOVE && writtenMountsOf(task.spec).some(isHandedOver);
-}
 
 function partsOf<L extends keyof ChangeBody>(
   list: L,

@@ -28,7 +28,7 @@ export interface IndexListener {
   /** The ingress network, which every node joins, was created or removed. */
   ingressChanged(networkId: string): void;
   /** A task that receives traffic should stop. */
-  stopping(task: Task): void;
+  stopping(tx: ReadTransaction, task: Task): void;
 }
 
 /** Sets of ids by key. */
@@ -267,7 +267,7 @@ export class NetworkIndex {
       else this.#ofTask.add(taskId, id);
       this.#tidy(publication);
     }
-    if (isStopping && task !== undefined && isToStop(task)) this.#listener.stopping(task);
+    if (isStopping && task !== undefined && isToStop(task)) this.#listener.stopping(tx, task);
   }
 
   /** Counts a task of a node and a service that joined or left a network. */

@@ -54,7 +54,6 @@ function createRecorder(name: string, ...flags: readonly string[]): Promise<stri
   ].map(([source, target]) => `--mount=type=bind,source=${source},target=${target},readonly`);
   return service(
     ...['create', '--name', name, '--route', `${name}.test=8080`, ...flags, ...mounts],
-    // Without `shared`, scaling down would not wait for requests (docs/ingress.md).
     `--mount=type=bind,source=${records},target=/records,shared`,
     // A stop waits this long for a tesserad that restarts, which takes up to 20 s on a busy machine.
     '--stop-grace-period=60s',

@@ -2,8 +2,8 @@
 import test from 'ava';
 import { ClusterSpec, ContainerSpec, ForwardAuth, IngressSpec, NodeDescription } from '#proto';
 import { NodeSpec, Route, Secret, SecretSpec, ServiceSpec, TaskSpec, TaskState } from '#proto';
-import { ManagerStatus } from '#proto';
-import type { Service } from '#proto';
+import { ManagerStatus, Mount, MountKind, TaskStatus } from '#proto';
+import type { Service, Task } from '#proto';
 import { clusterOf } from '#manager/objects/refs';
 import type { WriteTransaction } from '#manager/store/types';
 import { makeTestDispatcher } from '#test/_support/dispatcher';
@@ -129,6 +129,60 @@ test('a stop waits for every proxy, but not for older agents; other stops do not
   t.false(isStopSent(n1, 't1'));
   await drained(own, n2);
   t.true(isStopSent(n1, 't1'));
+});
+
+/** A task of s1 on n1 that writes to a volume. */
+function writer(id: string, state: TaskState, source = 'data'): Task {
+  const mounts = [Mount.create({ kind: MountKind.VOLUME, source })];
+  const containers = [ContainerSpec.create({ stopGracePeriodMs: graceMs, mounts })];
+  const status = TaskStatus.create({ state });
+  return onNetworks(id, ['in'], { spec: TaskSpec.create({ containers }), status });
+}
+
+const changeTask = (own: TestDispatcher, id: string, fields: Partial<Task>): Promise<void> =>
+  write(own, (tx) => tx.update('task', { ...(tx.get('task', id) as Task), ...fields }));
+
+async function withWriter(): Promise<readonly [TestDispatcher, FakeAgent]> {
+  const own = await made();
+  await write(own, (tx) => tx.create('task', writer('old', TaskState.RUNNING)));
+  return [own, await join(own, 'n1')];
+}
+
+const scaleDown = (own: TestDispatcher): Promise<void> =>
+  changeTask(own, 'old', { desiredState: TaskState.REMOVE });
+const desired = ({ tasks }: FakeAgent, ...ids: readonly string[]) =>
+  ids.map((id) => tasks.get(id)?.desiredState);
+
+test('a scaled-down task with a volume finishes its requests, and the next writer waits', async (t) => {
+  const { READY, RUNNING, REMOVE } = TaskState;
+  for (const end of ['drained', 'late', 'exited', 'new leader']) {
+    const [own, first] = await withWriter();
+    let n1 = first;
+    await scaleDown(own);
+    t.deepEqual([drainsSent(n1), desired(n1, 'old')], [['old'], [RUNNING]]);
+    await write(own, (tx) => {
+      tx.create('task', writer('next', TaskState.ASSIGNED));
+      tx.create('task', writer('other', TaskState.ASSIGNED, 'other'));
+    });
+    if (end === 'new leader') {
+      await own.dispatcher.stop();
+      await own.clock.resolve(own.dispatcher.start(), 1_000);
+      n1 = await join(own, 'n1');
+    }
+    t.deepEqual(desired(n1, 'old', 'next', 'other'), [RUNNING, READY, RUNNING], end);
+    if (end === 'drained') n1.say({ kind: 'tasksDrained', tasksDrained: { taskIds: ['old'] } });
+    if (end === 'exited')
+      await changeTask(own, 'old', { status: TaskStatus.create({ state: TaskState.FAILED }) });
+    await own.clock.advance(end === 'drained' || end === 'exited' ? 2_000 : graceMs);
+    t.deepEqual(desired(n1, 'old', 'next'), [REMOVE, RUNNING], end);
+  }
+});
+
+test('a removed task is stopped at once if its node is about to start the next writer', async (t) => {
+  const [own, n1] = await withWriter();
+  await write(own, (tx) => tx.create('task', writer('next', TaskState.PREPARING)));
+  await scaleDown(own);
+  t.deepEqual(desired(n1, 'old', 'next'), [TaskState.REMOVE, TaskState.RUNNING]);
 });
 
 test('a stop waits no longer than its grace period', async (t) => {
