@@ -8,6 +8,7 @@ import { AssignmentOrder } from './session/assignments.ts';
 import { ImageReporter } from './session/image-reporter.ts';
 import { isolationProblem } from './host/problems/rejected-tables.ts';
 import { liveTasksOf } from './network/live-tasks/corrections.ts';
+import { DemandReporter } from './ingress/demand-reporter.ts';
 import { NetworkFollower } from './network/view/network-follower.ts';
 import { NodeLogs } from './logs/node-logs.ts';
 import { Payloads } from './payloads.ts';
@@ -42,6 +43,7 @@ export class Agent {
   readonly #saver: StateSaver<AgentState>;
   readonly #payloads: Payloads;
   readonly #networks: NetworkFollower;
+  readonly #demand: DemandReporter;
   readonly #session: Session;
   readonly #requests: RequestHandler;
   readonly #streams: StreamServer | undefined;
@@ -89,6 +91,9 @@ export class Agent {
         ),
       onSettled: () => this.#reconciler.driveAll(),
     });
+    this.#demand = new DemandReporter({ clock, send: (message) => this.#session.send(message) });
+    if (options.ingressProxy !== undefined)
+      options.ingressProxy.onDemand = (sample) => this.#demand.take(sample);
     this.#payloads = new Payloads(options);
     this.#reconciler = new Reconciler({
       ...options,
@@ -388,6 +393,7 @@ export class Agent {
     this.#order.reset();
     this.#networks.reset();
     this.#statuses.sessionOpened();
+    this.#demand.sessionOpened();
     this.#isSettled = false;
     this.#requests.reset();
     this.#imageReporter.sessionOpened();

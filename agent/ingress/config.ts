@@ -1,5 +1,8 @@
 /** HAProxy's files, from a plan. Pure. A process that starts from them serves the plan without the agent. */
 import type { ProxySettings } from '#proto';
+import { heldTable, holdFrontendRules, holdIdFormat, holdSocket } from './hold-rules.ts';
+import { holdSuccessorServer } from './hold-rules.ts';
+import type { HoldLimits } from './hold-rules.ts';
 import { fixedBackends } from './plan.ts';
 import type { Plan, PlannedBackend } from './plan.ts';
 import { ownName, subnetAcl } from './route-rules.ts';
@@ -15,13 +18,14 @@ export interface ProxySetup {
   /** The processes that serve requests run as this user, confined to the folder `jail`. Undefined = unconfined. */
   readonly user: { readonly uid: number; readonly gid: number } | undefined;
   readonly lua: string;
+  readonly hold: HoldLimits;
 }
 
 export const files = {
   config: 'haproxy.cfg',
   map: 'routes.map',
   list: 'certificates.list',
-  lua: 'auth.lua',
+  lua: 'actions.lua',
 } as const;
 export const certificateFile = (name: string): string => `${name}.pem`;
 
@@ -38,11 +42,15 @@ const section = (title: string, lines: readonly string[] = []): string =>
 const answer = (status: number, text: string): string =>
   `http-request return status ${status} content-type text/plain string "${text}\\n"`;
 
+/** A socket of the proxy, as its worker sees it. */
+const socketOf = ({ directory, user }: ProxySetup, name: string): string =>
+  `unix@${user === undefined ? `${directory}/jail` : ''}/${name}.sock`;
+
 /** The part that does not depend on routes. */
 export function baseConfig(setup: ProxySetup, settings: ProxySettings): string {
   const { directory, user } = setup;
   const jail = `${directory}/jail`;
-  const socket = (name: string): string => `unix@${user === undefined ? jail : ''}/${name}.sock`;
+  const socket = (name: string): string => socketOf(setup, name);
   const bindSocket = (name: string): string =>
     `bind unix@${jail}/${name}.sock mode 600${user === undefined ? '' : ` uid ${user.uid}`}`;
   const lookup = `map_beg(${directory}/${files.map})`;
@@ -96,6 +104,7 @@ export function baseConfig(setup: ProxySetup, settings: ProxySettings): string {
       ...['http', 'https'].map(
         (scheme) => `${bindSocket(scheme)} name ${scheme}-late accept-proxy`,
       ),
+      holdIdFormat,
       ...balancers,
       ...(balancers.length > 0 ? ['tcp-request connection expect-proxy layer4 if balancer'] : []),
       'http-request set-var(txn.scheme) so_name,field(1,-)',
@@ -123,19 +132,28 @@ export function baseConfig(setup: ProxySetup, settings: ProxySettings): string {
       'use_backend %[var(txn.backend)]',
       `default_backend ${fixedBackends.closed}`,
     ]),
-    ...['http', 'https'].map((scheme) =>
-      section(`backend successor_${scheme}`, [
+    section('frontend hold', [
+      `${bindSocket('hold')} accept-proxy`,
+      ...holdFrontendRules(setup.hold),
+    ]),
+    ...['http', 'https', 'hold'].map((name) =>
+      section(`backend successor_${name}`, [
         'http-reuse never',
         'option http-server-close',
         'retry-on conn-failure',
         'timeout connect 30s',
-        `server successor ${socket(scheme)} send-proxy-v2`,
+        name === 'hold'
+          ? holdSuccessorServer(socket(name))
+          : `server successor ${socket(name)} send-proxy-v2`,
       ]),
     ),
     section(`backend ${fixedBackends.none}`, [answer(404, 'No route matches this name and path')]),
     section(`backend ${fixedBackends.closed}`, [answer(503, 'This route is not available')]),
     section(`backend ${fixedBackends.toHttps}`, [
       'http-request redirect location https://%[var(txn.host)]%[pathq] code 308',
+    ]),
+    section(`backend ${heldTable}`, [
+      'stick-table type string len 64 size 100k store conn_cur,gpc0,gpc1',
     ]),
     section('backend logins', ['stick-table type string len 64 size 100k expire 10m store gpt0']),
     section('backend failed_logins', [
@@ -211,8 +229,9 @@ function forwardingRules(trustedProxies: readonly string[]): string[] {
   ];
 }
 
-function backendSections({ name, rules, users, servers }: PlannedBackend): string {
-  const lines = rules.map((rule) => rule.replace(ownName, name));
+function backendSections(backend: PlannedBackend, holdAddress: string): string {
+  const { name, rules, users, servers } = backend;
+  const lines = rules.map((rule) => rule.replace(ownName, name).replace(holdSocket, holdAddress));
   for (const [server, { target, weight }] of servers)
     lines.push(`server ${server} ${target} weight ${weight}`);
   return (
@@ -221,7 +240,7 @@ function backendSections({ name, rules, users, servers }: PlannedBackend): strin
 }
 
 /** `marker`: names an empty backend, by which the agent recognizes a process that has this base. */
-export function configFile(base: string, marker: string, plan: Plan): string {
+export function configFile(setup: ProxySetup, base: string, marker: string, plan: Plan): string {
   const backends = [...plan.backends.values()];
   const resolves = backends.some(({ rules }) => rules[0]?.includes(' resolvers dns '));
   return [
@@ -229,16 +248,16 @@ export function configFile(base: string, marker: string, plan: Plan): string {
     section(`backend ${marker}`),
     resolves ? section('resolvers dns', ['parse-resolv-conf', 'timeout resolve 10s']) : '',
     ...Array.from({ length: spareBackends }, (_, at) => section(`backend spare_${at}`)),
-    ...backends.map(backendSections),
+    ...backends.map((backend) => backendSections(backend, socketOf(setup, 'hold'))),
   ].join('');
 }
 
 /** The backend that an error of HAProxy is about, if any. */
 export function blamedBackend(config: string, alert: string): string | undefined {
   const [, line] = /haproxy\.cfg:(\d+)/.exec(alert) ?? [];
-  if (line === undefined) return /\bb_[0-9a-f]+/.exec(alert)?.[0];
+  if (line === undefined) return /\b[bh]_[0-9a-f]+/.exec(alert)?.[0];
   const title = config.split('\n', Number(line)).findLast((text) => !text.startsWith(' '));
-  return /^\w+ (b_[0-9a-f]+)$/.exec(title ?? '')?.[1];
+  return /^\w+ ([bh]_[0-9a-f]+)$/.exec(title ?? '')?.[1];
 }
 
 /**

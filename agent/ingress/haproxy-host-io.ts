@@ -18,6 +18,8 @@ import { basename, join } from 'node:path';
 import { ClusterError, sleep } from '#lib';
 import type { Clock, Ms } from '#lib';
 import { scriptFile } from '#lib/script-file-io';
+import { PortState } from '#proto';
+import { probePort } from '#proto/port-probe-io';
 import { runCommand } from '../host/command-io.ts';
 import { isMounted } from '../host/mounts-io.ts';
 import { mountMemory } from '../host/payload-files-io.ts';
@@ -25,8 +27,10 @@ import { isToolMissing } from '../host/problems/tools.ts';
 import { files } from './config.ts';
 import type { ProxySetup } from './config.ts';
 import type { HaproxyHost } from './haproxy-host.ts';
+import { holdLimits } from './hold-rules.ts';
+import type { HoldLimits } from './hold-rules.ts';
 
-const lua = scriptFile(import.meta.url, 'auth.lua');
+const lua = scriptFile(import.meta.url, 'auth.lua') + scriptFile(import.meta.url, 'hold.lua');
 const unit = 'tessera-proxy.service';
 /** As in packaging/tessera-proxy.service. */
 const unitDirectory = '/run/tessera/proxy';
@@ -44,9 +48,10 @@ export interface HaproxyHostOptions {
   readonly directory: string;
   readonly hasIpv6: boolean;
   readonly clock: Clock;
-  /** For tests: other addresses and ports, another program, and a directory that is no mount. */
+  /** For tests: other addresses, ports and limits, another program, and a directory that is no mount. */
   readonly trial?: Pick<ProxySetup, 'addresses' | 'httpPort' | 'httpsPort'> & {
     readonly program: string;
+    readonly hold?: HoldLimits;
   };
 }
 
@@ -150,6 +155,7 @@ export function haproxyHost({ directory, hasIpv6, clock, trial }: HaproxyHostOpt
     threads: Math.min(availableParallelism(), threadsMax),
     user: unprivilegedUser(),
     lua,
+    hold: holdLimits,
     ...trial,
   };
   const check = async (): Promise<string> =>
@@ -245,6 +251,16 @@ export function haproxyHost({ directory, hasIpv6, clock, trial }: HaproxyHostOpt
     check,
     ask: (to, command) =>
       ask(at(`${to}.sock`), command, command === 'reload' ? loadDeadlineMs : answerDeadlineMs),
+    follow: (command, onOutput, ending) =>
+      new Promise((resolve) => {
+        const socket = connect({ path: at('runtime.sock'), signal: ending });
+        socket.on('data', onOutput);
+        socket.on('error', () => undefined);
+        socket.on('close', () => resolve());
+        // HAProxy would close a connection that is silent for 10 s.
+        socket.write(`set timeout cli 1d; ${command}\n`);
+      }),
+    isListening: async (address, port) => (await probePort(address, port)) === PortState.OPEN,
     endWorker: (pid) => signal(pid, 'SIGTERM'),
     async kill() {
       if (await hasUnit()) await run('systemctl', 'stop', unit);

@@ -21,6 +21,10 @@ export interface HaproxyHost {
   check(): Promise<string>;
   /** Sends one command to the current worker or to the master, and resolves with the answer. */
   ask(to: 'runtime' | 'master', command: string): Promise<string>;
+  /** Sends a command to the current worker that keeps answering. Resolves when the connection ends; never rejects. */
+  follow(command: string, onOutput: () => void, signal: AbortSignal): Promise<void>;
+  /** Whether a task accepts a TCP connection. Never rejects. */
+  isListening(address: string, port: number): Promise<boolean>;
   /** Ends an old worker and its connections. */
   endWorker(pid: number): void;
   /** Ends all its processes, also those that do not answer, and keeps the files. */

@@ -63,7 +63,7 @@ export class HaproxyProcess {
     const { directory } = this.#host.setup;
     const ask = (command: string): Promise<string> => this.#host.ask('runtime', command);
     const pid = await this.#until(async () => {
-      const { worker } = await this.#processes();
+      const { worker } = await this.processes();
       return worker === (await this.workerPid()) ? worker : undefined;
     }).catch(async (error: unknown) => {
       if (!hasCode(error, 'DEADLINE_EXCEEDED')) throw error;
@@ -91,11 +91,11 @@ export class HaproxyProcess {
 
   /** Whether a new worker has taken over. Otherwise the former one goes on serving. */
   async reload(): Promise<boolean> {
-    const before = await this.#until(() => this.#processes());
+    const before = await this.#until(() => this.processes());
     // HAProxy 2.6 closes the connection without an answer.
     await this.#host.ask('master', 'reload').catch(() => '');
     const after = await this.#until(async () => {
-      const now = await this.#processes();
+      const now = await this.processes();
       return now.reloads > before.reloads ? now : undefined;
     });
     for (const pid of after.old.slice(oldWorkersMax)) this.#host.endWorker(pid);
@@ -110,7 +110,7 @@ export class HaproxyProcess {
         busy.push(
           ...busyTasks(parseStat(await this.#host.ask('runtime', `show stat ${backend} 4 -1`))),
         );
-    const { worker, old } = await this.#processes();
+    const { worker, old } = await this.processes();
     if (worker !== running.pid) return new Set(taskIds);
     const oldBusy = new Map<number, ReadonlySet<string>>();
     for (const pid of old) {
@@ -126,7 +126,7 @@ export class HaproxyProcess {
     return taskIds.intersection(new Set(busy));
   }
 
-  async #processes(): Promise<ReturnType<typeof parseProcesses>> {
+  async processes(): Promise<ReturnType<typeof parseProcesses>> {
     const processes = parseProcesses(await this.#host.ask('master', 'show proc'));
     if (Number.isNaN(processes.reloads))
       throw new ClusterError('UNAVAILABLE', 'HAProxy does not answer');

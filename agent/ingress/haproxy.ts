@@ -18,9 +18,11 @@ import {
   mapEntries,
   mapLines,
 } from './config.ts';
+import { DemandWatcher } from './demand-watcher.ts';
 import { gatewayCaFile } from './gateway-rules.ts';
 import type { HaproxyHost } from './haproxy-host.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
+import { ListenChecks } from './listen-checks.ts';
 import { Planner, taskOfServer } from './plan.ts';
 import type { Plan } from './plan.ts';
 import { certificateProblem, failureProblem, firstAlert, programProblem } from './problems.ts';
@@ -56,11 +58,14 @@ interface Desired {
 
 export class Haproxy implements IngressProxy {
   onProblems: (() => void) | undefined;
+  onDemand: IngressProxy['onDemand'];
   readonly #host: HaproxyHost;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #process: HaproxyProcess;
   readonly #planner: Planner;
+  readonly #demand: DemandWatcher;
+  readonly #listenChecks: ListenChecks;
   readonly #counter = new RequestCounter();
   readonly #loads: Counter;
   readonly #wakeup = new Wakeup();
@@ -96,6 +101,21 @@ export class Haproxy implements IngressProxy {
     this.#log = log;
     this.#process = new HaproxyProcess(host, clock);
     this.#planner = new Planner(host.digest, host.setup.directory);
+    this.#demand = new DemandWatcher({
+      host,
+      process: this.#process,
+      clock,
+      log,
+      metrics,
+      running: () => this.#running,
+      onSample: (sample) => this.onDemand?.(sample),
+    });
+    this.#listenChecks = new ListenChecks({
+      clock,
+      isListening: (address, port) => host.isListening(address, port),
+      isAwaited: (serviceId) => this.#demand.isHolding(serviceId),
+      onListening: () => this.#planAgain(),
+    });
     const byService = (count: keyof RequestCounts) => (): [Labels, number][] =>
       (this.#state?.services ?? []).map(({ serviceId, name }) => [
         { service: name },
@@ -133,6 +153,7 @@ export class Haproxy implements IngressProxy {
 
   apply(state: ProxyState): Promise<void> {
     this.#state = state;
+    this.#demand.follow(state);
     return this.#nextPass();
   }
 
@@ -165,7 +186,13 @@ export class Haproxy implements IngressProxy {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#wakeup.trigger();
-    await this.#loop;
+    await Promise.all([this.#loop, this.#demand.close()]);
+    this.#listenChecks.clear();
+  }
+
+  #planAgain(): void {
+    this.#state &&= { ...this.#state };
+    this.#wakeup.trigger();
   }
 
   #nextPass(): Promise<void> {
@@ -243,8 +270,15 @@ export class Haproxy implements IngressProxy {
       this.#running = await this.#process.readBack();
       this.#applied = undefined;
       this.#serviceOf = new Map();
-      if (this.#isInherited) this.#counter.skip(this.#running.pid, await this.#process.stat());
-      this.#isInherited = false;
+      this.#demand.sampleSoon();
+      if (this.#isInherited) {
+        this.#counter.skip(this.#running.pid, await this.#process.stat());
+        this.#isInherited = false;
+        if (this.#listenChecks.inherit(this.#running)) {
+          this.#planAgain();
+          return false;
+        }
+      }
     }
     const running = this.#running;
     const isDone = this.#applied === desired || (await this.#update(desired, running));
@@ -265,10 +299,11 @@ export class Haproxy implements IngressProxy {
    */
   async #writeFiles(state: ProxyState, settings: ProxySettings): Promise<Desired> {
     const host = this.#host;
-    const plan = this.#planner.plan(state, this.#rejected);
+    const whole = this.#planner.plan(state, this.#rejected);
+    const plan = this.#listenChecks.admit(whole, this.#demand.serviceIds);
     const base = baseConfig(host.setup, settings);
     const marker = `base_${host.digest(base + host.setup.lua)}`;
-    const config = configFile(base, marker, plan);
+    const config = configFile(host.setup, base, marker, plan);
     if (this.#desired === undefined) {
       await host.prepare();
       host.write(files.lua, host.setup.lua);
@@ -443,6 +478,7 @@ export class Haproxy implements IngressProxy {
     this.#failure = undefined;
     this.#distrustsCertificates = false;
     this.#rejected.clear();
+    this.#listenChecks.clear();
     await this.#host.stop();
     this.#isStopped = true;
     this.#log.info('proxy stopped');

@@ -13,6 +13,7 @@ import type {
 import { bundleOf, planCertificates } from './certificates.ts';
 import type { Bundle, PlannedCertificate } from './certificates.ts';
 import { gatewayRules } from './gateway-rules.ts';
+import { holdingPrefix, holdingRules, withHold } from './hold-rules.ts';
 import { certificateProblem, routeProblem } from './problems.ts';
 import type { ProxyState } from './proxy-port.ts';
 import {
@@ -160,15 +161,20 @@ export class Planner {
     return { route, path, backends: [this.#named(spec, gateway.caPem.toHex())] };
   }
 
-  #compileAll({ serviceId, routes, gateway }: RoutedService): CompiledRoute[] {
+  #compileAll(service: RoutedService): CompiledRoute[] {
+    const { routes, gateway } = service;
     if (gateway !== undefined)
       return routes.flatMap(({ route }) => (route ? [this.#compileGateway(gateway, route)] : []));
     return routes.flatMap((served) =>
-      served.route === undefined ? [] : [this.#compile(serviceId, served.route, served)],
+      served.route === undefined ? [] : [this.#compile(service, served.route, served)],
     );
   }
 
-  #compile(serviceId: string, route: Route, served: ServedRoute): CompiledRoute {
+  #compile(
+    { serviceId, isAutoscaled }: RoutedService,
+    route: Route,
+    served: ServedRoute,
+  ): CompiledRoute {
     const path = isHost(route.host) && isPath(route.path) ? normalizePath(route.path) : undefined;
     const error = routeError(route, served);
     if (error !== undefined) return { route, path, backends: [], error };
@@ -179,11 +185,14 @@ export class Planner {
     const port = route.redirect === undefined ? route.targetPort : 0;
     // Each route counts its own rate.
     const scope = route.rateLimit === undefined ? '' : `${route.host}${path}`;
-    const own = this.#named(
-      { serviceId, port, protocol: route.protocol, rules, users: userLines(users) },
-      scope,
-    );
-    return { route, path, backends: auth === undefined ? [own] : [own, auth] };
+    const tasks = { serviceId, port, protocol: route.protocol };
+    const holding =
+      isAutoscaled && port !== 0
+        ? this.#named({ ...tasks, rules: holdingRules(rules), users: [] }, '', holdingPrefix)
+        : undefined;
+    const ownRules = holding ? withHold(rules, holding.name, this.#digest(serviceId)) : rules;
+    const own = this.#named({ ...tasks, rules: ownRules, users: userLines(users) }, scope);
+    return { route, path, backends: [own, auth, holding].filter((one) => one !== undefined) };
   }
 
   #authBackend(
@@ -208,8 +217,8 @@ export class Planner {
     return this.#named({ serviceId, port: 0, protocol, rules, users: [] }, 'auth');
   }
 
-  #named(spec: Omit<BackendSpec, 'name'>, scope: string): BackendSpec {
-    return { ...spec, name: `b_${this.#digest(JSON.stringify([spec, scope]))}` };
+  #named(spec: Omit<BackendSpec, 'name'>, scope: string, prefix = 'b_'): BackendSpec {
+    return { ...spec, name: `${prefix}${this.#digest(JSON.stringify([spec, scope]))}` };
   }
 }
 

@@ -1,4 +1,5 @@
 /** What the agent needs of the proxy that serves routes on ports 80 and 443 (docs/proxy.md). */
+import type { Ms } from '#lib';
 import type { Endpoint, HostProblem, ProxySettings, RoutedService } from '#proto';
 import type { ServedCertificate } from '#proto';
 
@@ -17,7 +18,22 @@ export interface RequestCounts {
   readonly requests: number;
   /** Answers with status 500 to 599. */
   readonly errors: number;
+  /** Of a service: the times until the headers of the answers, summed up. Estimated from the proxy's moving average. */
+  readonly durationMs?: Ms;
 }
+
+/** The requests through this node for a service that autoscales. Those that a route refuses do not count. */
+export interface ServiceLoad {
+  /** Requests and WebSockets that tasks have not finished. */
+  readonly open: number;
+  /** Requests that wait for a task. */
+  readonly held: number;
+  /** When it last had either, by the monotonic clock. */
+  readonly busyAtMs: Ms;
+}
+
+/** By service id, without those that never had a request. Undefined: the proxy runs, but does not answer. */
+export type DemandSample = ReadonlyMap<string, ServiceLoad> | undefined;
 
 export interface ProxyStats {
   /** By service id. Includes the errors that the proxy itself answers, as when no task is ready. */
@@ -42,6 +58,11 @@ export interface IngressProxy {
   problems(): readonly HostProblem[];
   /** Called when `problems` has changed. */
   onProblems: (() => void) | undefined;
+  /**
+   * While the state has services that autoscale: called every second, and as soon as a request is held. Called once more
+   * after the last of them.
+   */
+  onDemand: ((sample: DemandSample) => void) | undefined;
   stats(): Promise<ProxyStats>;
   /** Stops the proxy and removes its files, when the node leaves the cluster. */
   leave(): Promise<void>;

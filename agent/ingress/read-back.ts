@@ -11,29 +11,36 @@ export interface StatRow extends RequestCounts {
   readonly weight: number;
   /** Requests and WebSockets in progress. */
   readonly open: number;
+  /** Since the last request began; negative if there was none. */
+  readonly quietSeconds: number;
+  /** The mean time until the headers of an answer, over the latest requests. */
+  readonly responseMs: number;
 }
+
+const counters = ['weight', 'scur', 'stot', 'hrsp_5xx', 'econ', 'eresp'];
 
 export function parseStat(text: string): StatRow[] {
   const [head = '', ...lines] = text.split('\n');
   const names = head.split(',');
-  const columns = ['status', 'weight', 'scur', 'stot', 'hrsp_5xx', 'econ', 'eresp'].map((name) =>
-    names.indexOf(name),
-  );
+  const columns = ['status', 'lastsess', 'rtime', ...counters].map((name) => names.indexOf(name));
   const count = Math.max(...columns) + 1;
   return lines.flatMap((line) => {
     const fields = line.split(',', count);
     const [backend = '', name] = fields;
     if (name === undefined) return [];
-    const [status = '', ...numbers] = columns.map((at) => fields[at]);
+    const [status = '', lastSession, responseTime, ...numbers] = columns.map((at) => fields[at]);
     const [weight = 0, open = 0, total = 0, answered = 0, unreached = 0, broken = 0] =
       numbers.map(Number);
     const server = name === 'BACKEND' ? undefined : name;
     // A server's count lacks the 502, 503 and 504 that HAProxy answers in its place.
     const errors = server === undefined ? answered : answered + unreached + broken;
     const isEnabled = !status.startsWith('MAINT');
-    return [
-      { backend, server, isEnabled, weight, open, requests: Math.max(total, errors), errors },
-    ];
+    const requests = Math.max(total, errors);
+    const times = {
+      quietSeconds: Number(lastSession || -1),
+      responseMs: Number(responseTime || 0),
+    };
+    return [{ backend, server, isEnabled, weight, open, requests, errors, ...times }];
   });
 }
 

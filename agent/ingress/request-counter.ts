@@ -1,4 +1,5 @@
 /** Request counts that go on across reloads, which set HAProxy's own to zero. Pure. */
+import { isHolding } from './hold-rules.ts';
 import { taskOfServer } from './plan.ts';
 import type { ProxyState, ProxyStats, RequestCounts } from './proxy-port.ts';
 import type { StatRow } from './read-back.ts';
@@ -14,9 +15,10 @@ export class RequestCounter implements ProxyStats {
   /** `serviceOf`: by backend of that process. */
   take(pid: number, rows: readonly StatRow[], serviceOf: ReadonlyMap<string, string>): void {
     const seen = new Map<string, RequestCounts>();
-    for (const { backend, server, requests, errors } of rows) {
+    for (const { backend, server, requests, errors, responseMs } of rows) {
       const serviceId = serviceOf.get(backend);
-      if (serviceId === undefined) continue;
+      // The route's backend has counted the requests that were held.
+      if (serviceId === undefined || (server === undefined && isHolding(backend))) continue;
       const key = `${pid}/${backend}/${server}`;
       seen.set(key, { requests, errors });
       const last = this.#seen.get(key) ?? zero;
@@ -25,9 +27,11 @@ export class RequestCounter implements ProxyStats {
       const [totals, id] =
         server === undefined ? [this.services, serviceId] : [this.tasks, taskOfServer(server)];
       const total = totals.get(id) ?? zero;
+      const added = requests - before.requests;
       totals.set(id, {
-        requests: total.requests + requests - before.requests,
+        requests: total.requests + added,
         errors: total.errors + errors - before.errors,
+        ...(server === undefined && { durationMs: (total.durationMs ?? 0) + added * responseMs }),
       });
     }
     this.#seen = seen;

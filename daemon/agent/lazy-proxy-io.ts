@@ -18,6 +18,7 @@ export function lazyProxy(basics: Basics, directory: string, hasIpv6: boolean): 
         host: haproxyHost({ ...basics, directory, hasIpv6 }),
       });
       loaded.onProblems = () => proxy.onProblems?.();
+      loaded.onDemand = (sample) => proxy.onDemand?.(sample);
       hasLeftovers = false;
     } catch (error) {
       // An upgrade has replaced the files, and restarts the daemon next.
@@ -30,6 +31,7 @@ export function lazyProxy(basics: Basics, directory: string, hasIpv6: boolean): 
     isNeeded || hasLeftovers ? (loading ??= load()) : loading;
   const proxy: IngressProxy = {
     onProblems: undefined,
+    onDemand: undefined,
     apply: async (state: ProxyState) =>
       await (await loadIf(state.settings?.isEnabled === true))?.apply(state),
     drained: async (taskId, signal) => await (await loading)?.drained(taskId, signal),

@@ -16,6 +16,9 @@ import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { Haproxy, haproxyHost } from '#agent/ingress/index';
 import type { HaproxyHost } from '#agent/ingress/haproxy-host';
+import { holdLimits } from '#agent/ingress/hold-rules';
+import type { HoldLimits } from '#agent/ingress/hold-rules';
+import type { DemandSample } from '#agent/ingress/proxy-port';
 import { silentLogger } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { prometheusMetrics } from '#lib/metrics-io';
@@ -94,15 +97,18 @@ export class RealProxy {
   readonly host: HaproxyHost;
   /** Of all tasks, which have addresses of their own. */
   readonly taskPort: number;
+  /** What the agents have seen of services that autoscale, oldest first. */
+  readonly samples: DemandSample[] = [];
   agent: Haproxy;
   #addresses = 1;
 
   private constructor(
     [httpPort = 0, httpsPort = 0, taskPort = 0]: readonly number[],
     program: string,
+    hold: HoldLimits,
   ) {
     const directory = mkdtempSync(join(tmpdir(), 'proxy-'));
-    const trial = { addresses: ['127.0.0.1'], httpPort, httpsPort, program };
+    const trial = { addresses: ['127.0.0.1'], httpPort, httpsPort, program, hold };
     this.host = haproxyHost({ directory, hasIpv6: false, clock: systemClock(), trial });
     this.taskPort = taskPort;
     this.agent = this.#newAgent();
@@ -111,8 +117,10 @@ export class RealProxy {
   static async create(
     t: { teardown(step: () => Promise<void>): void },
     program = process.env['TEST_HAPROXY'] ?? 'haproxy',
+    hold = holdLimits,
   ): Promise<RealProxy> {
-    const proxy = new RealProxy([await freePort(), await freePort(), await freePort()], program);
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const proxy = new RealProxy(ports, program, hold);
     t.teardown(async () => {
       await proxy.agent.close();
       for (const server of proxy.servers.values()) server.close().closeAllConnections();
@@ -147,6 +155,13 @@ export class RealProxy {
       serviceId,
       RoutedService.create({ serviceId, name: serviceId, routes: served }),
     );
+  }
+
+  /** As `route`, for a service that autoscales. */
+  autoscaledRoute(serviceId: string, ...routes: readonly RouteFields[]): void {
+    this.route(serviceId, ...routes);
+    const service = RoutedService.create({ ...this.services.get(serviceId), isAutoscaled: true });
+    this.services.set(serviceId, service);
   }
 
   /** An address for a task whose server the caller starts. */
@@ -228,11 +243,13 @@ export class RealProxy {
   }
 
   #newAgent(): Haproxy {
-    return new Haproxy({
+    const agent = new Haproxy({
       host: this.host,
       clock: systemClock(),
       log: silentLogger,
       metrics: this.metrics,
     });
+    agent.onDemand = (sample) => this.samples.push(sample);
+    return agent;
   }
 }

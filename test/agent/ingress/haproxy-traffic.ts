@@ -260,7 +260,7 @@ test.serial(
     proxy.route('a', { host: 'a.test' });
     await proxy.addTask('a', 'a1');
     await proxy.apply();
-    proxy.host.write('auth.lua', 'not Lua');
+    proxy.host.write('actions.lua', 'not Lua');
     proxy.route('a', { host: 'a.test', basicAuthSecret: 's' }, { host: 'b.test' });
     await proxy.apply();
     t.deepEqual(

@@ -1,0 +1,14 @@
+-- Waits until the request's backend has a task, for at most the given time (hold-rules.ts).
+
+local function milliseconds()
+  local now = core.now()
+  return now.sec * 1000 + now.usec // 1000
+end
+
+core.register_action('hold', { 'http-req' }, function(txn, wait_ms)
+  local backend, deadline = txn:get_var('txn.backend'), milliseconds() + tonumber(wait_ms)
+  while txn.c:nbsrv(backend) == 0 and txn.f:stopping() == 0 and milliseconds() < deadline do
+    -- However many requests wait, all together look at most 5,000 times a second.
+    core.msleep(10 + txn.f:fe_conn() // 5)
+  end
+end, 1)
