@@ -27,6 +27,7 @@ const alone: readonly string[] = [
   'redis-cluster',
   'routes-acme',
   'routes-load',
+  'scale-to-zero',
   'service-names',
   'streams',
   'tutorial',

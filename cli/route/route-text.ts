@@ -10,7 +10,7 @@ import {
 import type { IngressNode } from '#proto';
 import type { Diagnosis } from '#client/routes/diagnose-routes';
 import { urlOf } from '#client/routes/find-routes';
-import { isInService } from '#client/routes/findings';
+import { isIdle, isInService } from '#client/routes/findings';
 import type { Finding } from '#client/routes/findings';
 import { word } from '../output/pretty-sections.ts';
 import { printable } from '../output/safe-terminal.ts';
@@ -23,8 +23,10 @@ export function targetText({ route, serviceId, serviceName }: RouteStatus): stri
   return `${serviceId === '' ? 'managers' : serviceName}:${route?.targetPort ?? 0}`;
 }
 
-export const readyText = ({ route, readyTasks, desiredTasks }: RouteStatus): string =>
-  route?.redirect === undefined ? `${readyTasks}/${desiredTasks}` : '';
+export function readyText(status: RouteStatus): string {
+  if (status.route?.redirect !== undefined) return '';
+  return `${status.readyTasks}/${status.desiredTasks}${isIdle(status) ? ' (idle)' : ''}`;
+}
 
 export function certificateText({ certificate }: RouteStatus): string {
   if (certificate === undefined) return '';
@@ -77,7 +79,8 @@ export const findingText = ({ check, isProblem, what, remedy }: Finding): string
 /** For `why`. */
 export function diagnosisText({ status, findings }: Diagnosis): string {
   const ready = readyText(status);
-  const head = `${urlOf(status)} -> ${targetText(status)}${ready && `, ${ready} ready`}`;
+  const tasks = ready && (isIdle(status) ? ', idle' : `, ${ready} ready`);
+  const head = `${urlOf(status)} -> ${targetText(status)}${tasks}`;
   const isFine = findings.every(({ isProblem }) => !isProblem);
   return `${head}${isFine ? ': no problem found' : ''}.\n${findings.map(findingText).join('')}`;
 }

@@ -209,9 +209,24 @@ export const routeProblems = ({ problems }: RouteStatus): readonly Finding[] =>
 
 const ofRoute = ({ status }: Evidence): readonly Finding[] => routeProblems(status);
 
+/** Whether the service has stopped for lack of requests, and the next one starts it. */
+export const isIdle = ({ holdsRequests, readyTasks, desiredTasks }: RouteStatus): boolean =>
+  holdsRequests && readyTasks + desiredTasks === 0;
+
 function ofTasks({ status, probes, nodes }: Evidence): readonly Finding[] {
   const { route, serviceId, serviceName: name, readyTasks, desiredTasks } = status;
   if (route === undefined || route.redirect !== undefined || serviceId === '') return [];
+  if (isIdle(status))
+    return [
+      note(
+        'tasks',
+        `service ${name} is idle and has no tasks: the next request starts one, and waits for it`,
+        `to keep a task running, run 'tsctl service update --autoscale min=1 ${name}'`,
+      ),
+    ];
+  const effect = status.holdsRequests
+    ? 'requests wait for one, and get 503 after a minute'
+    : 'the route answers 503';
   if (readyTasks === 0)
     return desiredTasks === 0
       ? [
@@ -224,7 +239,7 @@ function ofTasks({ status, probes, nodes }: Evidence): readonly Finding[] {
       : [
           problem(
             'tasks',
-            `no task of service ${name} is ready, so the route answers 503`,
+            `no task of service ${name} is ready, so ${effect}`,
             `see 'tsctl why ${name}' and 'tsctl service logs ${name}'`,
           ),
         ];

@@ -9,7 +9,7 @@ import { acmeThumbprint } from '../ingress/certificates/served.ts';
 import { trustBundle } from '../ca/root-rotation.ts';
 import { gatewayKeyOf, gatewayRouteOf } from '../ingress/gateway-route.ts';
 import { usersOf } from '../ingress/passwords.ts';
-import { routedPortsOf } from '../ingress/routes.ts';
+import { holdsRequests, routedPortsOf } from '../ingress/routes.ts';
 import { authServerOf, routesOf } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { canaryOf, canaryPercentOf } from '../tasks/canary.ts';
@@ -62,7 +62,7 @@ export function routedService(
     serviceId: service.id,
     name: service.spec?.name ?? '',
     routes,
-    isAutoscaled: service.spec?.autoscale !== undefined,
+    isAutoscaled: holdsRequests(service),
     ...canaryShare(tx, service),
   });
 }

@@ -2,6 +2,7 @@
 import type { IngressSpec, Node, Service } from '#proto';
 import { routeKeys, routesOf } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
+import { isHalted } from '../tasks/halted.ts';
 import { gatewayRouteOf } from './gateway-route.ts';
 
 /** The ports on which the proxies listen. */
@@ -29,6 +30,10 @@ export function hasIngressLabel(node: Node, spec: IngressSpec | undefined): bool
   const at = label.indexOf('=');
   return at < 0 ? Object.hasOwn(labels, label) : labels[label.slice(0, at)] === label.slice(at + 1);
 }
+
+/** Whether the proxies hold and count the service's requests. No request starts a task of a stopped stack. */
+export const holdsRequests = (service: Service): boolean =>
+  service.spec?.autoscale !== undefined && !isHalted(service);
 
 export const routedServices = (tx: ReadTransaction): Iterable<Service> =>
   tx.byIndex('service', 'route', routeKeys.any);

@@ -13,7 +13,7 @@ import type { Endpoint, ListRoutesRequest, Node, Route, Service, Task } from '#p
 import { dataPathAddress, endpointOn, withoutPort } from '../dispatcher/network-content.ts';
 import { certificateStatus } from '../ingress/certificates/status.ts';
 import { gatewayRouteOf } from '../ingress/gateway-route.ts';
-import { ingressSpecOf, isIngressNode, routedServices } from '../ingress/routes.ts';
+import { holdsRequests, ingressSpecOf, isIngressNode, routedServices } from '../ingress/routes.ts';
 import { authServerOf, routeKey, routesOf, wildcardOver } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { isGlobal, replicasOf } from '../tasks/service-config.ts';
@@ -63,7 +63,8 @@ function taskCounts(tx: ReadTransaction, service: Service | undefined): Partial<
     ? [...tx.tasksOfService(service.id)].filter(isWanted).length
     : replicasOf(service);
   const names = { serviceId: service.id, serviceName: service.spec?.name ?? '' };
-  return { ...names, readyTasks: readyTasks(tx, service.id).length, desiredTasks };
+  const counts = { readyTasks: readyTasks(tx, service.id).length, desiredTasks };
+  return { ...names, ...counts, holdsRequests: holdsRequests(service) };
 }
 
 function withoutSecrets(route: Route): Route {

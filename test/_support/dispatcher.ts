@@ -4,6 +4,7 @@ import type { Metrics } from '#lib';
 import { NodeSpec, NodeState, RootCa } from '#proto';
 import type { Cluster, Node } from '#proto';
 import { Dispatcher } from '#manager/dispatcher/dispatcher';
+import { Demand } from '#manager/ingress/demand';
 import type { ClusterStore } from '#manager/store/cluster-store';
 import type { LocalReplicator } from '#manager/store/local-replicator';
 import { AgentRequestRouter } from '#manager/agent-requests/router';
@@ -21,6 +22,7 @@ export interface TestDispatcher {
   readonly replicator: LocalReplicator;
   readonly dispatcher: Dispatcher;
   readonly work: AgentRequestRouter;
+  readonly demand: Demand;
   /** A registered agent that sends heartbeats; `isApplying` as in `FakeAgent`, true by default. */
   join(nodeId: string, init?: { readonly isApplying: boolean }): Promise<FakeAgent>;
   node(nodeId: string): Node;
@@ -56,7 +58,8 @@ export async function makeTestDispatcher(
   };
   const work = new AgentRequestRouter(parts);
   const images = new ImageIndex();
-  const dispatcher = new Dispatcher({ ...parts, nodeId: 'n1', work, images });
+  const demand = new Demand(parts);
+  const dispatcher = new Dispatcher({ ...parts, nodeId: 'n1', work, images, demand });
   const plain = aCluster();
   const cluster: Cluster = {
     ...plain,
@@ -82,6 +85,7 @@ export async function makeTestDispatcher(
     dispatcher,
     images,
     work,
+    demand,
     async join(nodeId, { isApplying } = { isApplying: true }) {
       const agent = new FakeAgent(dispatcher, nodeId);
       agent.isApplying = isApplying;

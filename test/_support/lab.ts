@@ -29,6 +29,7 @@ export interface RuntimeTask {
 
 export interface TaskView {
   readonly id: string;
+  readonly meta?: { readonly createdAtMs: number };
   readonly slot: number;
   readonly nodeId?: string;
   readonly desiredState: string;

@@ -11,6 +11,8 @@ import { findRoutes } from '#client/routes/find-routes';
 import { systemClock } from '#lib/clock-io';
 import { clusterOf } from '#manager/objects/refs';
 import {
+  AutoscaleSpec,
+  AutoscaleStatus,
   Certificate,
   ClusterSpec,
   ControlService,
@@ -202,6 +204,28 @@ test('why blames DNS only where it can know', async (t) => {
   t.notRegex((await run('why a_web.7')).err, /route/);
   t.regex((await run('why a.test --dns nowhere')).err, /--dns 'nowhere': use an IP address/);
   t.is((await run('doctor routes a.test')).code, 0);
+});
+
+test('a service that has scaled to zero is idle, and no problem', async (t) => {
+  const { store, run } = await made(t);
+  const scaled = (replicas: number) =>
+    store.update((tx) => {
+      const autoscale = AutoscaleSpec.create({ min: 0, max: 2 });
+      const spec = aSpec({ name: 'b_web', routes: [route('b.test', plain)], autoscale });
+      const autoscaleStatus = AutoscaleStatus.create({ replicas });
+      const { meta } = tx.get('service', 'b_web') ?? {};
+      tx.update('service', serviceOn('b_web', [], { meta, spec, autoscaleStatus }));
+    });
+  await scaled(0);
+  t.regex((await run('route ls')).out, /^http:\/\/b.test +b_web:8080 +0\/0 \(idle\) /m);
+  const { out } = await run('why b.test');
+  t.regex(
+    out,
+    /^http:\/\/b.test -> b_web:8080, idle.*Note \(tasks\): .* the next request starts one/s,
+  );
+  t.notRegex(out, /Problem \(tasks\)/);
+  await scaled(1);
+  t.regex((await run('why b.test')).out, /Problem \(tasks\): .* so requests wait for one/);
 });
 
 test('why and doctor find what is wrong in the cluster', async (t) => {
