@@ -31451,6 +31451,7 @@ export interface RouteStatus {
   readonly desiredTasks: number;
   readonly certificate?: CertificateStatus | undefined;
   readonly problems: readonly RouteProblem[];
+  readonly holdsRequests: boolean;
 }
 export const RouteStatus: MessageCodec<RouteStatus> = {
   typeName: 'tessera.v1.RouteStatus',
@@ -31462,9 +31463,10 @@ export const RouteStatus: MessageCodec<RouteStatus> = {
     { name: 'desiredTasks', number: 5, type: 'uint32', shape: 'one' },
     { name: 'certificate', number: 6, type: 'object', shape: 'one', message: (): MessageCodec<never> => CertificateStatus as MessageCodec<never> },
     { name: 'problems', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => RouteProblem as MessageCodec<never> },
+    { name: 'holdsRequests', number: 240, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { serviceId: '', serviceName: '', readyTasks: 0, desiredTasks: 0, problems: [], ...init };
+    return { serviceId: '', serviceName: '', readyTasks: 0, desiredTasks: 0, problems: [], holdsRequests: false, ...init };
   },
   write(m, w) {
     if (m.route !== undefined) Route.write(m.route, w.uint32(10).fork()).ldelim();
@@ -31474,6 +31476,7 @@ export const RouteStatus: MessageCodec<RouteStatus> = {
     if (m.desiredTasks !== 0) w.uint32(40).uint32(m.desiredTasks);
     if (m.certificate !== undefined) CertificateStatus.write(m.certificate, w.uint32(50).fork()).ldelim();
     for (const v of m.problems) RouteProblem.write(v, w.uint32(58).fork()).ldelim();
+    if (m.holdsRequests !== false) w.uint32(1920).bool(m.holdsRequests);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -31506,6 +31509,9 @@ export const RouteStatus: MessageCodec<RouteStatus> = {
           break;
         case 7:
           m.problems.push(RouteProblem.read(r, r.uint32() + r.pos));
+          break;
+        case 240:
+          m.holdsRequests = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
