@@ -17,12 +17,12 @@ fi
 main=$(
   cd "${self%/bin/*}" || exit 1
   case $self in
-  */tsctl) source=cli/main.ts folders='cli client spec archive scheduler lib proto' ;;
-  *) source=daemon/main.ts folders='daemon agent manager gateway spec archive scheduler raft proto lib' ;;
+  */tsctl) source=cli/main.ts folders='cli client gateway web spec archive scheduler lib proto' ;;
+  *) source=daemon/main.ts folders='daemon agent manager gateway web client spec archive scheduler raft proto lib' ;;
   esac
   bundle=build/${self##*/}/main.js
   if [ -f "$bundle" ] &&
-    [ -z "$(find $folders \( -name '*.ts' -o -name '*sh' \) -newer "$bundle" -print -quit 2>/dev/null)" ]; then
+    [ -z "$(find $folders \( -name '*.ts' -o -name '*.tsx' -o -name '*.css' -o -name '*sh' \) -newer "$bundle" -print -quit 2>/dev/null)" ]; then
     source=$bundle
   fi
   echo "${self%/bin/*}/$source"

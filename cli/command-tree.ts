@@ -510,6 +510,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
   ],
   'Troubleshooting Commands:': [
     leaf('audit', 'Show who has done what in the cluster', () => import('./commands/audit.ts')),
+    leaf('dashboard', 'Open the dashboard in a browser', () => import('./commands/dashboard.ts')),
     { name: 'doctor', summary: 'Diagnose problems', commands: doctorCommands },
     leaf('events', 'Get real-time events from the cluster', () => import('./commands/events.ts')),
     leaf(

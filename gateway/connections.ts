@@ -41,6 +41,14 @@ export class Connections {
     return true;
   }
 
+  /** Gives an unauthenticated connection its full time again, so that it is not closed while it loads a file of the page. */
+  extend(address: string): void {
+    const connection = this.#all.get(address);
+    if (connection?.deadline === undefined) return;
+    connection.deadline.cancel();
+    connection.deadline = this.#clock.after(this.#limits.unauthenticatedMs, connection.close);
+  }
+
   /** Idempotent. */
   setAuthenticated(address: string): void {
     const connection = this.#all.get(address);

@@ -16,6 +16,9 @@ export class HttpError extends ClusterError {
   }
 }
 
+export const noSuchPath = (): HttpError =>
+  new HttpError(404, 'NOT_FOUND', 'no such path: the API is at /api/v1/METHOD');
+
 /** As in google/rpc/code.proto, but 409 and 410 where the request is correct and the state is in its way. */
 const statusOf: Readonly<Partial<Record<GrpcStatus, number>>> = {
   [GrpcStatus.CANCELLED]: 499,
@@ -41,16 +44,24 @@ export interface Failure {
   readonly body: string;
 }
 
+interface ErrorOptions {
+  readonly log: Logger;
+  readonly random: Random;
+}
+
 /** Unexpected errors become INTERNAL with an id, under which they are logged. */
-export function failureOf(
-  error: unknown,
-  { log, random }: { readonly log: Logger; readonly random: Random },
-): Failure {
-  const known =
-    error instanceof ClusterError
-      ? error
-      : new ClusterError('INTERNAL', `internal error ${newId(random).slice(0, 8)}: see the log`);
-  if (known !== error) log.error('internal error', { answered: known.message, err: error });
+export function knownError(error: unknown, { log, random }: ErrorOptions): ClusterError {
+  if (error instanceof ClusterError) return error;
+  const known = new ClusterError(
+    'INTERNAL',
+    `internal error ${newId(random).slice(0, 8)}: see the log`,
+  );
+  log.error('internal error', { answered: known.message, err: error });
+  return known;
+}
+
+export function failureOf(error: unknown, options: ErrorOptions): Failure {
+  const known = knownError(error, options);
   const { code, message, details } = known;
   const body = JSON.stringify({ error: { code, message, details } });
   if (known instanceof HttpError)

@@ -1,6 +1,6 @@
 /** What the gateway needs of its manager, and its limits. */
 import type { Clock, Logger, Metrics, Random } from '#lib';
-import type { Caller, ControlService, Handlers } from '#proto';
+import type { AuthenticationService, Caller, ControlService, Handlers } from '#proto';
 
 export type MethodName = keyof typeof ControlService;
 
@@ -18,9 +18,15 @@ export interface ServerCertificate {
   readonly certificatePem: Uint8Array;
 }
 
-export interface GatewayOptions {
+/** With only these, the gateway serves the dashboard without TLS and without the API: for the loopback address. */
+export interface DashboardOptions {
   readonly control: Handlers<typeof ControlService>;
-  readonly methods: Readonly<Record<MethodName, MethodDescription>>;
+  readonly logins: Pick<
+    Handlers<typeof AuthenticationService>,
+    'acceptLoginLink' | 'startBrowserLogin' | 'finishBrowserLogin' | 'renewCredential'
+  >;
+  /** The names of the providers for single sign-on. */
+  readonly providers: () => readonly string[];
   /**
    * Rejects with the error for the client. `token` is empty if the request has none, `address` is host:port, and `method`
    * is undefined for requests that are not calls.
@@ -32,12 +38,16 @@ export interface GatewayOptions {
   ) => Promise<Caller>;
   /** The key of the cluster's proxies, whose word on a client's address is believed; undefined while there is no route. */
   readonly proxyKey?: () => string | undefined;
-  readonly certificate: ServerCertificate;
   readonly limits?: Partial<Limits>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
+}
+
+export interface GatewayOptions extends DashboardOptions {
+  readonly methods: Readonly<Record<MethodName, MethodDescription>>;
+  readonly certificate: ServerCertificate;
 }
 
 export type Limits = typeof defaultLimits;
@@ -53,6 +63,8 @@ export const defaultLimits = {
   headerBytes: 8 << 10,
   /** Of a body or a WebSocket message: the largest gRPC message in base64. No body is read without a valid token. */
   bodyBytes: 6_000_000,
+  /** Of a message of the dashboard's WebSocket: the largest gRPC message, and its frame. */
+  frameBytes: (4 << 20) + 256,
   /** Of all bodies that are being received. */
   receivingBytes: 128 << 20,
   /** Calls in progress, streams included. */

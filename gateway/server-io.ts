@@ -1,19 +1,20 @@
 /** The port: TLS, the limits of connections, and the routes. */
+import { Server } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
-import type { Server } from 'node:https';
+import { Server as SecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { messageOf, rateLimitedLogger } from '#lib';
 import type { Counter } from '#lib';
-import { apiPath } from './api/calls.ts';
+import { apiPath, Calls } from './api/calls.ts';
 import { ApiRoute } from './api/route-io.ts';
 import { Connections } from './connections.ts';
-import { failureOf, HttpError } from './errors.ts';
+import { DashboardRoute } from './dashboard/route-io.ts';
+import { failureOf, noSuchPath } from './errors.ts';
 import { addressOf, hostOf, refuseUpgrade, sendJson } from './http-io.ts';
 import type { Route } from './http-io.ts';
 import { defaultLimits } from './options.ts';
-import type { GatewayOptions, ServerCertificate } from './options.ts';
+import type { DashboardOptions, GatewayOptions, ServerCertificate } from './options.ts';
 
 function secureContextOf({ keyPem, certificatePem }: ServerCertificate) {
   const minVersion = 'TLSv1.2';
@@ -21,19 +22,24 @@ function secureContextOf({ keyPem, certificatePem }: ServerCertificate) {
 }
 
 export class Gateway {
-  readonly #options: GatewayOptions;
+  readonly #options: DashboardOptions;
   readonly #server: Server;
+  readonly #dashboard: DashboardRoute;
   readonly #connections: Connections;
-  /** By the start of the path. */
-  readonly #routes: ReadonlyMap<string, Route>;
+  /** By the start of the path; the first that fits. */
+  readonly #routes = new Map<string, Route>();
   readonly #refused: Counter;
 
-  constructor(options: GatewayOptions) {
+  constructor(options: GatewayOptions | DashboardOptions) {
     const { clock, metrics } = options;
     const limits = { ...defaultLimits, ...options.limits };
     this.#options = options;
-    this.#connections = new Connections(clock, limits);
-    this.#routes = new Map([[apiPath, new ApiRoute(options, limits, this.#connections)]]);
+    const [connections, calls] = [new Connections(clock, limits), new Calls(options, limits)];
+    const isSecure = 'certificate' in options;
+    this.#connections = connections;
+    this.#dashboard = new DashboardRoute(options, { limits, connections, calls, isSecure });
+    if (isSecure) this.#routes.set(apiPath, new ApiRoute(options, limits, connections, calls));
+    this.#routes.set('/', this.#dashboard);
     this.#refused = metrics.counter(
       'tessera_gateway_refused_connections_total',
       'Connections to the HTTP API that were closed because there were too many.',
@@ -43,14 +49,16 @@ export class Gateway {
       'Open connections to the HTTP API.',
       () => this.#connections.count,
     );
-    this.#server = createServer({
-      ...secureContextOf(options.certificate),
+    const settings = {
       maxHeaderSize: limits.headerBytes,
       keepAliveTimeout: limits.idleMs,
       headersTimeout: Math.min(limits.idleMs, limits.callMs),
       requestTimeout: limits.callMs,
       keepAlive: true,
-    });
+    };
+    this.#server = isSecure
+      ? new SecureServer({ ...settings, ...secureContextOf(options.certificate) })
+      : new Server(settings);
     this.#server.on('connection', (socket: Socket) => this.#accept(socket));
     // With a listener for it, a client that waits for "100 Continue" sends no body unless a route asks for it.
     for (const event of ['request', 'checkContinue'])
@@ -77,7 +85,13 @@ export class Gateway {
 
   /** For new connections; open ones are kept. */
   useCertificate(certificate: ServerCertificate): void {
-    this.#server.setSecureContext(secureContextOf(certificate));
+    if (this.#server instanceof SecureServer)
+      this.#server.setSecureContext(secureContextOf(certificate));
+  }
+
+  /** Otherwise the first request for the page does this. UNAVAILABLE. */
+  async loadPage(): Promise<void> {
+    await this.#dashboard.page.load();
   }
 
   /** Frees the port at once, and ends the calls that are still in progress after `graceMs`. */
@@ -104,7 +118,7 @@ export class Gateway {
     const [path = ''] = url.split('?');
     for (const [start, route] of this.#routes)
       if (path.startsWith(start)) return [route, path.slice(start.length)];
-    throw new HttpError(404, 'NOT_FOUND', `no such path: the API is at ${apiPath}METHOD`);
+    throw noSuchPath();
   }
 
   async #request(request: IncomingMessage, response: ServerResponse): Promise<void> {

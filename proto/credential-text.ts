@@ -35,6 +35,15 @@ export function parseToken(text: string): CredentialText | undefined {
   return pin === undefined ? undefined : { pin, id, secret };
 }
 
+/** The credential of a login link or a session. It has no pin: a browser verifies the certificate by itself. */
+export const formatLoginCode = ({ id, secret }: Omit<CredentialText, 'pin'>): string => id + secret;
+
+/** Empty if `code` is malformed. */
+export function tokenOfLoginCode(code: string): string {
+  const token = formatToken({ pin: '0'.repeat(50), id: code.slice(0, 25), secret: code.slice(25) });
+  return tokenSyntax.test(token) ? token : '';
+}
+
 /** Undefined if `text` is not an invitation. */
 export function parseInvitation(text: string): InvitationText | undefined {
   const [, pin, id = '', secret = '', managers = ''] = invitationSyntax.exec(text.trim()) ?? [];

@@ -13,6 +13,7 @@ export {
 export type { FieldInfo, MessageCodec, Method } from './codec.ts';
 export { formatInvitation, formatToken, parseInvitation, parseToken } from './credential-text.ts';
 export { audienceOf, formatLoginAddress, jobClaims, parseLoginAddress } from './credential-text.ts';
+export { formatLoginCode, tokenOfLoginCode } from './credential-text.ts';
 export type { CredentialText, LoginAddress } from './credential-text.ts';
 export type { CallContext, Caller, Handlers } from './handlers.ts';
 export * from './gen/tessera.ts';

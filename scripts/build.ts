@@ -7,6 +7,7 @@
 import {
   constants,
   copyFileSync,
+  cpSync,
   globSync,
   readdirSync,
   renameSync,
@@ -16,6 +17,7 @@ import {
 import { basename, join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { buildVersion } from './build-version.ts';
+import { buildWeb } from './build-web.ts';
 import { project, requireNode, secondsSince } from './steps.ts';
 
 /** Bundled CommonJS packages need `require`, which ES modules do not have. */
@@ -24,6 +26,8 @@ const require = tesseraRequire(import.meta.url);`;
 
 const version = buildVersion(project);
 const target = resolve(project, process.argv[2] ?? 'build');
+/** The dashboard, once the first bundle has it. */
+let page: string | undefined;
 
 async function bundle(
   name: string,
@@ -59,6 +63,10 @@ async function bundle(
     copyFileSync(join(project, file), join(outdir, basename(file)), constants.COPYFILE_EXCL);
   const files = readdirSync(outdir).map((file) => statSync(join(outdir, file)).size);
   const kilobytes = Math.round(files.reduce((sum, size) => sum + size, 0) / 1000);
+  // For gateway/dashboard/files-io.ts.
+  if (page === undefined) await buildWeb(join(outdir, 'web'));
+  else cpSync(page, join(outdir, 'web'), { recursive: true });
+  page = join(final, 'web');
   rmSync(final, { recursive: true, force: true });
   renameSync(outdir, final);
   console.log(

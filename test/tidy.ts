@@ -37,7 +37,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   manager: ['lib', 'proto', 'raft', 'scheduler', 'spec'],
   gateway: ['lib', 'proto'],
   agent: ['lib', 'archive', 'proto', 'spec'],
-  cli: ['lib', 'archive', 'proto', 'spec', 'client'],
+  cli: ['lib', 'archive', 'proto', 'spec', 'client', 'gateway'],
   web: ['lib', 'proto', 'spec', 'client'],
   daemon: ['lib', 'proto', 'raft', 'scheduler', 'manager', 'gateway', 'agent'],
 };

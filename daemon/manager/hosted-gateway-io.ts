@@ -7,6 +7,7 @@ import { gatewayKeyOf } from '#manager';
 import type { GatewayStatus, Store } from '#manager';
 import { signingDigest, signingRoot } from '#manager/ca/root-rotation';
 import { makeServerCertificate } from '#manager/ca/server-certificate-io';
+import { ProviderType } from '#proto';
 import type { Cluster } from '#proto';
 import type { NodeRecord } from '../node-files/node-record.ts';
 import { splitHostPort } from '../options/addresses.ts';
@@ -17,7 +18,7 @@ const certificateLifeMs: Ms = 30 * 24 * 3_600_000;
 /** Time for the response of the call that has changed the port. */
 const closeGraceMs: Ms = 1_000;
 
-export interface HostedGatewayOptions extends Omit<GatewayOptions, 'certificate'> {
+export interface HostedGatewayOptions extends Omit<GatewayOptions, 'certificate' | 'providers'> {
   readonly record: NodeRecord;
   readonly store: Store;
 }
@@ -95,10 +96,15 @@ export class HostedGateway {
     const { record, store, log } = this.#options;
     const proxyKey = (): string | undefined =>
       gatewayKeyOf(store.view((tx) => tx.get('cluster', record.clusterId)));
+    const providers = (): readonly string[] =>
+      store
+        .view((tx) => [...tx.list('provider')])
+        .flatMap(({ spec }) => (spec?.type === ProviderType.OIDC ? spec.name : []));
     const gateway = new (await import('#gateway')).Gateway({
       ...this.#options,
       certificate,
       proxyKey,
+      providers,
     });
     await gateway.listen(hostOf(record.listenAddress), port);
     this.#running = { gateway, port };

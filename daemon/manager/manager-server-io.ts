@@ -153,10 +153,15 @@ export class ManagerServer {
       openExec: relayedOnly(openExec, manager.audit),
     };
     this.control = endingWhenCutOff(local, authenticator);
+    const authentication = throttled(
+      forwarding(AuthenticationService, handlers.authentication, forward),
+      authenticator,
+    );
     this.#gateway = new HostedGateway({
       ...options,
       store: manager.store,
       control: this.control,
+      logins: authentication,
       methods,
       authenticate: (token, address, method) => authenticator.authenticate(token, address, method),
     });
@@ -191,10 +196,6 @@ export class ManagerServer {
     const served = this.#serveOptions();
     const { getRootCertificate } = handlers.certificates;
     const certificates = forwarding(CertificateAuthorityService, handlers.certificates, forward);
-    const authentication = throttled(
-      forwarding(AuthenticationService, handlers.authentication, forward),
-      authenticator,
-    );
     const authority = { ...certificates, getRootCertificate };
     serve(this.#clientServer, ControlService, this.control, served);
     // Both servers have all services, so that unauthenticated clients get a proper error and not UNIMPLEMENTED.

@@ -3,7 +3,7 @@ import { ClusterError, durationBuckets } from '#lib';
 import type { Counter, Histogram } from '#lib';
 import { ControlService } from '#proto';
 import type { Caller, Method } from '#proto';
-import type { GatewayOptions, Limits, MethodName } from '../options.ts';
+import type { DashboardOptions, Limits, MethodName } from '../options.ts';
 
 export const apiPath = '/api/v1/';
 
@@ -26,14 +26,14 @@ export const apiMethods: ReadonlyMap<string, ApiMethod> = new Map(
 
 /** Limits and counts calls. */
 export class Calls {
-  readonly #options: GatewayOptions;
+  readonly #options: DashboardOptions;
   readonly #limits: Limits;
   readonly #byCaller = new Map<string, number>();
   readonly #ended: Counter;
   readonly #seconds: Histogram;
   #count = 0;
 
-  constructor(options: GatewayOptions, limits: Limits) {
+  constructor(options: DashboardOptions, limits: Limits) {
     const { metrics } = options;
     this.#options = options;
     this.#limits = limits;

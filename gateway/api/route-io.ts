@@ -11,8 +11,8 @@ import { HttpError } from '../errors.ts';
 import { addressOf, bearerTokenOf, clientOf, sendJson } from '../http-io.ts';
 import type { Route } from '../http-io.ts';
 import type { GatewayOptions, Limits } from '../options.ts';
-import { apiMethods, apiPath, Calls } from './calls.ts';
-import type { ApiMethod } from './calls.ts';
+import { apiMethods, apiPath } from './calls.ts';
+import type { ApiMethod, Calls } from './calls.ts';
 import { fromJson, parseJson, tooLarge } from './from-json.ts';
 import { openApiDocument } from './openapi.ts';
 import { serveStream } from './stream-io.ts';
@@ -44,11 +44,11 @@ export class ApiRoute implements Route {
   #receivingBytes = 0;
   #document: string | undefined;
 
-  constructor(options: GatewayOptions, limits: Limits, connections: Connections) {
+  constructor(options: GatewayOptions, limits: Limits, connections: Connections, calls: Calls) {
     this.#options = options;
     this.#limits = limits;
     this.#connections = connections;
-    this.#calls = new Calls(options, limits);
+    this.#calls = calls;
     this.#webSockets = new WebSocketServer({
       noServer: true,
       clientTracking: false,

@@ -14,6 +14,7 @@ import { scopedStream, scopedUnary } from './roles/scoped-calls.ts';
 import type { AnyHandler } from './roles/scoped-calls.ts';
 import { scopedStore } from './roles/scoped-store.ts';
 import { providerHandlers } from './access/providers.ts';
+import { sessionHandlers } from './access/sessions.ts';
 import { tokenHandlers } from './access/tokens.ts';
 import { userHandlers } from './access/users.ts';
 import { backupHandlers } from './cluster/backup.ts';
@@ -58,6 +59,7 @@ const groups = [
   backupHandlers,
   userHandlers,
   tokenHandlers,
+  sessionHandlers,
   auditHandlers,
   providerHandlers,
   nodeHandlers,

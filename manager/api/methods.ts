@@ -65,6 +65,8 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   listTokens: read('token', 'list', 'anyone'),
   createToken: write('token', 'create', 'anyone'),
   removeToken: write('token', 'remove', 'anyone'),
+  createLoginLink: write('session', 'create', 'anyone'),
+  removeSessions: write('session', 'remove', 'anyone'),
   listProviders: read('auth-provider', 'list', 'admin'),
   createProvider: write('auth-provider', 'create', 'admin'),
   updateProvider: write('auth-provider', 'update', 'admin'),

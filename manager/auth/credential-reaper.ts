@@ -3,13 +3,15 @@ import type { Ms } from '#lib';
 import { CredentialKind } from '#proto';
 import type { Credential } from '#proto';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
+import { expiryOf } from './subject.ts';
 
 const periodMs: Ms = 60_000;
 const dayMs: Ms = 24 * 60 * 60 * 1000;
 const warningMs: Ms = 7 * dayMs;
 
 /** An expired credential stays listed for a day, or as long as it was valid, so that an admin can see why it fails. */
-function isRemovable({ issuedAtMs, expiresAtMs }: Credential, nowMs: Ms): boolean {
+function isRemovable({ issuedAtMs, expiresAtMs, session }: Credential, nowMs: Ms): boolean {
+  if (session !== undefined) return nowMs >= session.endsAtMs;
   return nowMs >= expiresAtMs + Math.min(dayMs, expiresAtMs - issuedAtMs);
 }
 
@@ -23,7 +25,7 @@ function expiresSoon({ kind, issuedAtMs, expiresAtMs }: Credential, nowMs: Ms): 
 export function credentialReaper({ store, clock, log, metrics }: LoopDependencies): LeaderLoop {
   const count = metrics.gauge(
     'tessera_credentials',
-    'Valid credentials, by kind: invitation, device or token. On the leader.',
+    'Valid credentials, by kind: invitation, device, token, session or login_link. On the leader.',
     ['kind'],
   );
   const expiring = metrics.gauge(
@@ -38,7 +40,7 @@ export function credentialReaper({ store, clock, log, metrics }: LoopDependencie
   const reap = async (): Promise<void> => {
     const nowMs = clock.now();
     const all = store.view((tx) => [...tx.list('credential')]);
-    report(all.filter(({ expiresAtMs }) => expiresAtMs > nowMs));
+    report(all.filter((one) => expiryOf(one) > nowMs));
     const expired = all.filter((one) => isRemovable(one, nowMs));
     await store.batch(expired, (tx, { id }) => tx.remove('credential', id));
   };

@@ -5,6 +5,7 @@ import { Credential, CredentialHashes } from '#proto';
 import type { CredentialText } from '#proto';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { hashOf, hasHash, newSecret } from './secrets-io.ts';
+import { expiryOf } from './subject.ts';
 
 const userCountMax = 10_000;
 /** Tokens, devices and invitations together. */
@@ -13,7 +14,9 @@ const credentialCountMax = 50_000;
 const credentialsPerUserMax = 200;
 
 export type NewCredential = Pick<Credential, 'kind' | 'expiresAtMs'> &
-  Partial<Pick<Credential, 'name' | 'userId' | 'grants' | 'providerId' | 'ruleIds' | 'hashes'>>;
+  Partial<
+    Pick<Credential, 'name' | 'userId' | 'grants' | 'providerId' | 'ruleIds' | 'hashes' | 'session'>
+  >;
 
 /**
  * What clients pin: the digest of the root certificate. During a rotation that is the old root, which has signed the
@@ -69,7 +72,7 @@ export function provenCredential(
   const { current, previous, previousExpiresAtMs = 0 } = credential?.hashes ?? {};
   const isCurrent = hasHash(secret, current);
   const isPrevious = hasHash(secret, previous) && nowMs < previousExpiresAtMs;
-  return (isCurrent || isPrevious) && nowMs < (credential?.expiresAtMs ?? 0)
+  return credential && (isCurrent || isPrevious) && nowMs < expiryOf(credential)
     ? credential
     : undefined;
 }

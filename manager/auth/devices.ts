@@ -5,6 +5,7 @@ import type { Credential, CredentialText } from '#proto';
 import type { WriteTransaction } from '../store/types.ts';
 import { provenCredential } from './credentials.ts';
 import { deriveSecret, hashOf, hasHash } from './secrets-io.ts';
+import { renewSession } from './sessions.ts';
 import { invalidCredential } from './subject.ts';
 
 const dayMs: Ms = 24 * 60 * 60 * 1000;
@@ -53,8 +54,11 @@ export function renewCredential(
   nowMs: Ms,
 ): HeldCredential {
   const held = provenCredential(tx, text, nowMs);
-  if (held?.hashes === undefined || held.kind === CredentialKind.INVITATION)
-    throw invalidCredential();
+  const isOneTime =
+    held?.kind === CredentialKind.INVITATION || held?.kind === CredentialKind.LOGIN_LINK;
+  if (held?.hashes === undefined || isOneTime) throw invalidCredential();
+  if (held.kind === CredentialKind.SESSION)
+    return { credential: renewSession(tx, held, nowMs), secret: text.secret };
   if (!hasHash(text.secret, held.hashes.current))
     return { credential: held, secret: deriveSecret(text.secret, held.hashes.salt) };
   // Users of single sign-on have to ask their provider again.

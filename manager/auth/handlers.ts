@@ -2,13 +2,14 @@
 import { ClusterError } from '#lib';
 import type { Clock, Logger, Ms, Random } from '#lib';
 import { Credential, DeviceCredential, formatToken, parseInvitation, parseToken } from '#proto';
-import type { AuthenticationService, Handlers } from '#proto';
+import type { AuthenticationService, CredentialText, Handlers } from '#proto';
 import type { ReadTransaction, Store } from '../store/types.ts';
 import { pinOf } from './credentials.ts';
 import { acceptInvitation, renewCredential } from './devices.ts';
 import type { HeldCredential } from './devices.ts';
 import { loginHandlers } from './oidc/login-handlers.ts';
 import type { ProviderAccess } from './oidc/login-handlers.ts';
+import { acceptLink } from './sessions.ts';
 import { invalidCredential } from './subject.ts';
 
 /** How often a client in use asks for the current managers and root certificate. */
@@ -37,12 +38,10 @@ export function authenticationHandlers(
       expiresAtMs: credential.expiresAtMs,
       refreshAtMs: clock.now() + refreshPeriodMs,
     });
+  const answerTo = (tx: ReadTransaction, { id, secret }: CredentialText): DeviceCredential =>
+    answer(tx, { credential: tx.get('credential', id) ?? Credential.create(), secret });
   return {
-    ...loginHandlers({
-      ...options,
-      answer: (tx, { id, secret }) =>
-        answer(tx, { credential: tx.get('credential', id) ?? Credential.create(), secret }),
-    }),
+    ...loginHandlers({ ...options, answer: answerTo }),
 
     async acceptInvitation({ invitation, nonce, deviceName }, { address }) {
       const text = parseInvitation(invitation);
@@ -55,6 +54,14 @@ export function authenticationHandlers(
         answer(tx, acceptInvitation(tx, text, { nonce, name }, clock.now())),
       );
       log.info('invitation accepted', { user: value.user, device: name, address });
+      return value;
+    },
+
+    async acceptLoginLink({ token }, { address }) {
+      const { value } = await store.update((tx) =>
+        answerTo(tx, acceptLink(tx, parseToken(token), random, clock.now())),
+      );
+      log.info('login link accepted', { user: value.user, address });
       return value;
     },
 

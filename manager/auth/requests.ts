@@ -4,6 +4,7 @@ import type { Ms } from '#lib';
 import { Credential, Grant, Role } from '#proto';
 import { quoted } from '#spec/validation';
 import { covers } from './grants.ts';
+import { expiryOf } from './subject.ts';
 
 const grantCountMax = 64;
 const nameSyntax = /^[a-zA-Z0-9][\w.@+-]{0,127}$/;
@@ -60,7 +61,8 @@ export function checkedLife(
 
 /** What the API returns: only fields that are known to be public. */
 export function redactCredential(stored: Credential): Credential {
-  const { id, meta, kind, name, userId, grants, expiresAtMs, issuedAtMs } = stored;
+  const { id, meta, kind, name, userId, grants, issuedAtMs } = stored;
+  const expiresAtMs = expiryOf(stored);
   return Credential.create({ id, meta, kind, name, userId, grants, expiresAtMs, issuedAtMs });
 }
 

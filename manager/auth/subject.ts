@@ -8,7 +8,7 @@ import { adminGrant, commonGrants } from './grants.ts';
 import { grantsOfGroups, providerOf } from './provider-rules.ts';
 
 export interface Subject {
-  /** `root` uses the local socket, `manager` a manager's certificate. */
+  /** `root` uses the local socket, `manager` a manager's certificate. A session is whoever has made its link. */
   readonly kind: 'root' | 'manager' | 'user' | 'token';
   /** Of the user or the token; `root`; the manager's node id. */
   readonly name: string;
@@ -23,6 +23,10 @@ export interface Subject {
 
 const root: Subject = { kind: 'root', name: 'root', grants: [adminGrant] };
 
+/** A session also ends when it is not renewed. */
+export const expiryOf = ({ expiresAtMs, session }: Credential): Ms =>
+  Math.min(expiresAtMs, session?.endsAtMs ?? Infinity);
+
 /**
  * Undefined for workers, anonymous callers, and credentials that have expired or were removed. The result changes only
  * with the tables `user`, `credential` and `provider`, and at `expiresAtMs`.
@@ -33,7 +37,12 @@ export function subjectOf(tx: ReadTransaction, caller: Caller, nowMs: Ms): Subje
     return { kind: 'manager', name: caller.nodeId, grants: [adminGrant] };
   if (caller.kind !== 'credential') return undefined;
   const credential = tx.get('credential', caller.credentialId);
-  if (credential === undefined || credential.expiresAtMs <= nowMs) return undefined;
+  if (credential === undefined || expiryOf(credential) <= nowMs) return undefined;
+  if (credential.kind === CredentialKind.SESSION && credential.providerId === '') {
+    const { holder, sourceId = '' } = credential.session ?? {};
+    if (holder === 'root') return { ...root, credentialId: credential.id };
+    return subjectOf(tx, { kind: 'credential', credentialId: sourceId }, nowMs);
+  }
   const subject = holderOf(tx, credential);
   return nowMs < (subject?.expiresAtMs ?? 0) ? subject : undefined;
 }
@@ -67,7 +76,7 @@ function holderOf(tx: ReadTransaction, credential: Credential): Subject | undefi
     };
     return { ...own, ...limited, kind: 'token', name, userId };
   }
-  if (kind !== CredentialKind.DEVICE) return undefined;
+  if (kind !== CredentialKind.DEVICE && kind !== CredentialKind.SESSION) return undefined;
   return { ...own, kind: 'user', name: user.name, userId, grants: held };
 }
 
@@ -87,7 +96,7 @@ function confirmedUntil(tx: ReadTransaction, user: User): Ms {
   const logins = [...tx.byIndex('credential', 'user', user.id)].filter(
     ({ providerId }) => tx.get('provider', providerId) !== undefined,
   );
-  return Math.max(0, ...logins.map(({ expiresAtMs }) => expiresAtMs));
+  return Math.max(0, ...logins.map(expiryOf));
 }
 
 /** The same for wrong, expired, revoked and used-up credentials, so that it tells a stranger nothing. */

@@ -77,6 +77,9 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'StoreAction.auditRecord': 4,
   'StoreAction.auditRefusal': 4,
   'RevisionInfo.author': 4,
+  'Credential.session': 5,
+  'Credential.kind=SESSION': 5,
+  'Credential.kind=LOGIN_LINK': 5,
   'ServiceSpec.autoscale': 5,
   'Service.autoscaleStatus': 5,
 };

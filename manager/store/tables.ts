@@ -124,7 +124,11 @@ export const tables = {
   }),
   credential: table(Credential, {
     nameOf: ({ kind, name }) => (kind === CredentialKind.TOKEN ? name : ''),
-    indexes: { user: ({ userId }) => userId, rule: ({ ruleIds }) => ruleIds[0] ?? '' },
+    indexes: {
+      user: ({ userId }) => userId,
+      rule: ({ ruleIds }) => ruleIds[0] ?? '',
+      sessionHolder: ({ session }) => session?.holder ?? '',
+    },
   }),
   certificate: table(Certificate),
   issuer: table(Issuer),

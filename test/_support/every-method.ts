@@ -66,6 +66,8 @@ export function everyMethod(
     retryCertificate: ['operator', { name: 'app.example.com' }],
     renewCertificate: ['admin', { name: 'app.example.com' }],
     listTokens: ['anyone', {}],
+    createLoginLink: ['anyone', {}],
+    removeSessions: ['anyone', {}],
     createToken: ['anyone', {}],
     removeToken: ['anyone', user],
     getCluster: ['viewer', {}],

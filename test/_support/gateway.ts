@@ -102,6 +102,9 @@ export class GatewayClient {
   }
 }
 
+/** For a gateway that no browser visits. */
+export const withoutLogins = { logins: {} as GatewayOptions['logins'], providers: () => [] };
+
 let shared: Promise<Pick<GatewayOptions, 'certificate'> & { rootPem: Uint8Array }> | undefined;
 
 async function makeCertificates(): NonNullable<typeof shared> {
@@ -117,7 +120,15 @@ export async function startTestGateway(
 ): Promise<GatewayClient> {
   const { certificate, rootPem } = await (shared ??= makeCertificates());
   const basics = { clock: systemClock(), log: silentLogger, metrics: silentMetrics };
-  const all = { ...basics, random: seededRandom(1), methods, certificate, ...options };
+  const all = {
+    ...basics,
+    logins,
+    providers: () => [],
+    random: seededRandom(1),
+    methods,
+    certificate,
+    ...options,
+  };
   const gateway = new Gateway(all);
   const client = new GatewayClient(await gateway.listen('127.0.0.1', 0), rootPem);
   const closeClient = client.close.bind(client);

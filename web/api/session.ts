@@ -16,7 +16,15 @@ export type Session =
 export const session = signal<Session>({ kind: 'unknown' });
 
 const proofKey = 'tessera-proof';
-const returnKey = 'tessera-return';
+/** A login at a provider that this tab has started. */
+const startedKey = 'tessera-login';
+interface Started {
+  readonly provider: string;
+  readonly verifier: string;
+  /** The view to come back to. */
+  readonly path: string;
+}
+
 const deadlineMs = 30_000;
 
 export const storedProof = (): string => localStorage.getItem(proofKey) ?? '';
@@ -51,11 +59,13 @@ export async function finishLogin(): Promise<boolean> {
   const isCallback = location.pathname === '/session/callback';
   if (code === undefined && !isCallback) return true;
   const query = location.search.slice(1);
-  const path = isCallback ? sessionStorage.getItem(returnKey) : location.pathname + location.search;
+  const started = JSON.parse(sessionStorage.getItem(startedKey) ?? '{}') as Partial<Started>;
+  sessionStorage.removeItem(startedKey);
+  const path = isCallback ? started.path : location.pathname + location.search;
   history.replaceState(null, '', `${location.origin}${path ?? '/'}`);
   dispatchEvent(new PopStateEvent('popstate'));
   try {
-    const login = isCallback ? post('finish', { query }) : post('link', { code });
+    const login = isCallback ? post('finish', { ...started, query }) : post('link', { code });
     localStorage.setItem(proofKey, ((await login) as { readonly proof: string }).proof);
     return true;
   } catch (error) {
@@ -68,9 +78,13 @@ export async function finishLogin(): Promise<boolean> {
 
 /** Leaves the page for the provider's, which comes back to the current view. */
 export async function logInWith(provider: string): Promise<void> {
-  const { url } = await post<{ readonly url: string }>('start', { provider });
+  const { url, verifier } = await post<{ readonly url: string; readonly verifier: string }>(
+    'start',
+    { provider },
+  );
   if (!/^https?:/.test(url)) throw new ClusterError('INTERNAL', 'the provider has no login page');
-  sessionStorage.setItem(returnKey, location.pathname + location.search);
+  const started: Started = { provider, verifier, path: location.pathname + location.search };
+  sessionStorage.setItem(startedKey, JSON.stringify(started));
   location.assign(url);
 }
 
@@ -78,8 +92,7 @@ export async function logInWith(provider: string): Promise<void> {
 export async function logOut(): Promise<void> {
   await post('logout');
   localStorage.removeItem(proofKey);
-  // Nothing of the cluster stays in memory.
-  location.assign('/');
+  endSession('');
 }
 
 /** Postpones the end of an idle session. */

@@ -18,6 +18,8 @@ const kindNames = {
   [CredentialKind.INVITATION]: 'invitation',
   [CredentialKind.DEVICE]: 'device',
   [CredentialKind.TOKEN]: 'token',
+  [CredentialKind.SESSION]: 'session',
+  [CredentialKind.LOGIN_LINK]: 'login link',
 } as const;
 
 export const command: CommandModule = {

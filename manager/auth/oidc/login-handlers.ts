@@ -6,6 +6,7 @@ import {
   ExchangeTokenResponse,
   PollLoginResponse,
   ProviderType,
+  StartBrowserLoginResponse,
   audienceOf,
   formatToken,
 } from '#proto';
@@ -14,6 +15,7 @@ import type { Provider, ProviderSpec } from '#proto';
 import { quoted } from '#spec/validation';
 import { clusterOf } from '../../objects/refs.ts';
 import type { ReadTransaction, Store } from '../../store/types.ts';
+import { newSecret } from '../secrets-io.ts';
 import { issueJobToken, logIn } from './logins.ts';
 import { providerClients } from './provider-client-io.ts';
 import type { ProviderClient } from './provider-client-io.ts';
@@ -26,7 +28,7 @@ const windowMs: Ms = 60_000;
 
 type LoginHandlers = Pick<
   Handlers<typeof AuthenticationService>,
-  'startLogin' | 'pollLogin' | 'exchangeToken'
+  'startLogin' | 'pollLogin' | 'startBrowserLogin' | 'finishBrowserLogin' | 'exchangeToken'
 >;
 type Stored = Provider & { readonly spec: ProviderSpec };
 
@@ -147,6 +149,25 @@ export function loginHandlers(options: LoginOptions): LoginHandlers {
       );
       log.info('user logged in', { user: credential.user, address });
       return PollLoginResponse.create({ credential });
+    },
+
+    async startBrowserLogin({ provider, redirectUri }, { address, signal }) {
+      await store.readBarrier(signal);
+      const { spec } = store.view((tx) => providerForPeople(tx, provider));
+      const verifier = newSecret(random);
+      const url = await limited(address, () => clientOf(spec).loginPage(redirectUri, verifier));
+      return StartBrowserLoginResponse.create({ url, verifier });
+    },
+
+    async finishBrowserLogin(request, { address, signal }) {
+      await store.readBarrier(signal);
+      const provider = store.view((tx) => providerForPeople(tx, request.provider));
+      const result = await limited(address, () => clientOf(provider.spec).redeemCode(request));
+      const { value } = await store.update((tx) =>
+        answer(tx, logIn(tx, current(tx, provider), result, random, clock.now())),
+      );
+      log.info('user logged in', { user: value.user, address });
+      return value;
     },
 
     async exchangeToken({ idToken }, { address, signal }) {

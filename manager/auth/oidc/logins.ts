@@ -9,6 +9,7 @@ import { credentialsOf, issueCredential, requireRoomForUser } from '../credentia
 import type { Confirmation } from './provider-client-io.ts';
 import type { Json } from './provider-http-io.ts';
 import { grantsOfGroups, groupsOf, rulesOfJob } from '../provider-rules.ts';
+import { issueSession } from '../sessions.ts';
 
 const hourMs: Ms = 3_600_000;
 /** A login is valid for this long after the provider has last confirmed it. */
@@ -24,11 +25,11 @@ const listedClaimsMax = 20;
 const plain = (value: unknown): string =>
   typeof value === 'string' ? value.slice(0, 100).replaceAll(/[^\w.@+-]/g, '-') : '';
 
-/** PERMISSION_DENIED, and no user, unless a rule gives the person a role. */
+/** PERMISSION_DENIED, and no user, unless a rule gives the person a role. Without `deviceName`, the login is a browser's session. */
 export function logIn(
   tx: WriteTransaction,
   provider: Provider,
-  { claims, refreshToken, deviceName }: Confirmation & { readonly deviceName: string },
+  { claims, refreshToken, deviceName }: Confirmation & { readonly deviceName?: string },
   random: Random,
   nowMs: Ms,
 ): CredentialText {
@@ -49,21 +50,22 @@ export function logIn(
       },
     );
   const userId = saveUser(tx, provider, claims, groups, random);
-  const devices = credentialsOf(tx, userId).filter(({ kind }) => kind === CredentialKind.DEVICE);
-  for (const old of devices
-    .toSorted((a, b) => b.issuedAtMs - a.issuedAtMs)
-    .slice(devicesPerUserMax - 1))
-    tx.remove('credential', old.id);
   const canRefresh = refreshToken !== '' && refreshToken.length <= refreshTokenLengthMax;
   const fields = {
-    kind: CredentialKind.DEVICE,
-    name: plain(deviceName),
     userId,
     providerId: provider.id,
     expiresAtMs: nowMs + (canRefresh ? confirmedMs : unconfirmedMs),
     hashes: CredentialHashes.create({ refreshToken: canRefresh ? refreshToken : '' }),
   };
-  return issueCredential(tx, fields, random, nowMs);
+  if (deviceName === undefined)
+    return issueSession(tx, { holder: userId, sourceId: '' }, fields, random, nowMs);
+  const devices = credentialsOf(tx, userId).filter(({ kind }) => kind === CredentialKind.DEVICE);
+  for (const old of devices
+    .toSorted((a, b) => b.issuedAtMs - a.issuedAtMs)
+    .slice(devicesPerUserMax - 1))
+    tx.remove('credential', old.id);
+  const device = { ...fields, kind: CredentialKind.DEVICE, name: plain(deviceName) };
+  return issueCredential(tx, device, random, nowMs);
 }
 
 function knownUser(tx: WriteTransaction, { spec }: Provider, claims: Json): User | undefined {

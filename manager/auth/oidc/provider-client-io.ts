@@ -1,11 +1,12 @@
-/** OpenID Connect as a client speaks it: discovery, keys, the device code (RFC 8628) and refresh tokens. */
+/** OpenID Connect as a client speaks it: discovery, keys, the device code (RFC 8628), the authorization code and refresh tokens. */
 import { createLocalJWKSet, errors, jwtVerify } from 'jose';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
 import { ClusterError, messageOf } from '#lib';
 import type { Clock, Ms } from '#lib';
 import { ProviderType, StartLoginResponse } from '#proto';
-import type { ProviderSpec } from '#proto';
+import type { FinishBrowserLoginRequest, ProviderSpec } from '#proto';
 import { quoted } from '#spec/validation';
+import { hashOf } from '../secrets-io.ts';
 import { askProvider } from './provider-http-io.ts';
 import type { Json } from './provider-http-io.ts';
 
@@ -29,6 +30,9 @@ const text = (value: unknown): string => (typeof value === 'string' ? value : ''
 const texts = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(text) : []);
 const secondsOr = (value: unknown, standard: number): Ms =>
   1000 * (typeof value === 'number' && value >= 1 ? Math.ceil(Math.min(value, 3600)) : standard);
+
+const digestOf = (value: string): string =>
+  hashOf(value).toBase64({ alphabet: 'base64url', omitPadding: true });
 
 /** A document of the provider. Calls at the same time share one request. */
 class Cached {
@@ -99,11 +103,7 @@ export class ProviderClient {
   }
 
   async startLogin(): Promise<StartLoginResponse> {
-    const supported = texts((await this.#metadata.get())['scopes_supported']);
-    const optional = ['groups', 'offline_access'].filter((scope) => supported.includes(scope));
-    const { scopes } = this.#spec;
-    const asked = ['openid', ...(scopes.length > 0 ? scopes : ['profile', 'email', ...optional])];
-    const scope = [...new Set(asked)].join(' ');
+    const scope = await this.#scope();
     const answer = await this.#post('device_authorization_endpoint', { scope });
     if (text(answer['device_code']) === '') throw this.#misconfigured(answer);
     const urls = ['verification_uri_complete', 'verification_uri', 'verification_url'];
@@ -130,6 +130,45 @@ export class ProviderClient {
     return { refreshToken, claims: await this.#withUserInfo(claims, answer) };
   }
 
+  /** Where a browser logs in. State and nonce follow from `verifier`, which only that browser has. */
+  async loginPage(redirectUri: string, verifier: string): Promise<string> {
+    const url = new URL(await this.#endpoint('authorization_endpoint'));
+    const fields = {
+      response_type: 'code',
+      client_id: this.#spec.clientId,
+      redirect_uri: redirectUri,
+      scope: await this.#scope(),
+      state: this.#bound('state', verifier),
+      nonce: this.#bound('nonce', verifier),
+      code_challenge: digestOf(verifier),
+      code_challenge_method: 'S256',
+    };
+    for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
+    return url.href;
+  }
+
+  /** Completes the login that `loginPage` has started. */
+  async redeemCode(request: FinishBrowserLoginRequest): Promise<Confirmation> {
+    const { redirectUri, verifier } = request;
+    const query = Object.fromEntries(new URLSearchParams(request.query));
+    // RFC 9207: the code of one provider must not be sent to another.
+    const { state, code, iss = this.#spec.issuer } = query;
+    if (verifier === '' || state !== this.#bound('state', verifier) || iss !== this.#spec.issuer)
+      throw notStartedHere();
+    if (code === undefined) this.#requireTokens({ ...query, access_token: '' });
+    const answer = await this.#post('token_endpoint', {
+      grant_type: 'authorization_code',
+      code: code ?? '',
+      redirect_uri: redirectUri,
+      code_verifier: verifier,
+    });
+    this.#requireTokens(answer);
+    const claims = await this.verify(text(answer['id_token']), this.#spec.clientId);
+    if (claims['nonce'] !== this.#bound('nonce', verifier)) throw notStartedHere();
+    const refreshToken = text(answer['refresh_token']);
+    return { refreshToken, claims: await this.#withUserInfo(claims, answer) };
+  }
+
   /** Asks again about `subject`. `save` gets a new refresh token at once, since the old one is used up whatever follows. */
   async refresh(
     refreshToken: string,
@@ -146,6 +185,18 @@ export class ProviderClient {
       idToken === '' ? { sub: subject } : await this.verify(idToken, this.#spec.clientId);
     if (claims.sub !== subject) throw anotherPerson();
     return this.#withUserInfo(claims, answer);
+  }
+
+  #bound(purpose: string, verifier: string): string {
+    return digestOf(`${purpose} ${this.#spec.issuer} ${verifier}`);
+  }
+
+  async #scope(): Promise<string> {
+    const supported = texts((await this.#metadata.get())['scopes_supported']);
+    const optional = ['groups', 'offline_access'].filter((scope) => supported.includes(scope));
+    const { scopes } = this.#spec;
+    const asked = ['openid', ...(scopes.length > 0 ? scopes : ['profile', 'email', ...optional])];
+    return [...new Set(asked)].join(' ');
   }
 
   /** Many providers tell groups and names only at the UserInfo endpoint. */
@@ -173,7 +224,7 @@ export class ProviderClient {
     const reason = [answer['error'], answer['error_description']].map(text).filter(Boolean);
     return new ClusterError(
       'FAILED_PRECONDITION',
-      `provider ${this.#spec.name} refuses this cluster with ${quoted(reason.join(': '))}: an admin should check the client's ID, secret and scopes, and that it may use the device code`,
+      `provider ${this.#spec.name} refuses this cluster with ${quoted(reason.join(': '))}: an admin should check the client's ID, secret and scopes, and that it may use the device code, or for the dashboard the authorization code`,
     );
   }
 
@@ -223,6 +274,13 @@ export class ProviderClient {
     });
     return body;
   }
+}
+
+function notStartedHere(): ClusterError {
+  return new ClusterError(
+    'UNAUTHENTICATED',
+    'this login was not started in this tab: log in again',
+  );
 }
 
 function anotherPerson(): ClusterError {

@@ -29,6 +29,7 @@ async function started(t: ExecutionContext) {
   const clients: string[] = [];
   const gateway = new Gateway({
     ...{ clock: systemClock(), log: silentLogger, metrics: silentMetrics, random: seededRandom(1) },
+    ...withoutLogins,
     control,
     methods,
     certificate: await signedBy(root),

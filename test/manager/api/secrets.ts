@@ -54,6 +54,8 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   removeUser: { ref: 'ann' },
   createToken: { name: 'ci', grants: [{ role: 1, stackPattern: '', hasHostAccess: false }] },
   listTokens: {},
+  createLoginLink: undefined,
+  removeSessions: {},
   // test/manager/ingress/certificates.ts has certificates, and checks that no key is returned.
   listCertificates: {},
   getRouteRoots: {},
