@@ -122,8 +122,7 @@ export async function startTestGateway(
   const basics = { clock: systemClock(), log: silentLogger, metrics: silentMetrics };
   const all = {
     ...basics,
-    logins,
-    providers: () => [],
+    ...withoutLogins,
     random: seededRandom(1),
     methods,
     certificate,

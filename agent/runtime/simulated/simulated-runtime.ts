@@ -169,7 +169,7 @@ export class SimulatedRuntime implements Runtime {
       throw new ClusterError('RUNTIME_ERROR', behaviour.startError);
     container.phase = 'running';
     container.pid = this.#nextPid++;
-    this.#write(id, `started ${container.plan.args.join(' ')}`);
+    this.print(id, `started ${container.plan.args.join(' ')}`);
     if (behaviour.exitAfterMs !== undefined)
       this.#exitLater(id, container, behaviour.exitAfterMs, behaviour.exitCode ?? 0);
     const { pid } = container;
@@ -345,7 +345,7 @@ export class SimulatedRuntime implements Runtime {
     container.pid = 0;
     container.exitCode = exitCode;
     container.exitedAtMs = this.#options.clock.now();
-    this.#write(id, `exited ${exitCode}`);
+    this.print(id, `exited ${exitCode}`);
     const state = this.#state(id);
     if (this.losesExitEvents) this.#missed.push(state);
     else this.#options.clock.after(0, () => this.#report(state));
@@ -356,11 +356,12 @@ export class SimulatedRuntime implements Runtime {
     for (let time = 0; time < times; time++) for (const handler of this.#handlers) handler(state);
   }
 
-  #write(id: string, text: string): void {
+  /** Adds a line to the output of a container. */
+  print(id: string, text: string, stream: LogStream = LogStream.STDOUT): void {
     const line = new TextEncoder().encode(text);
     const atMs = this.#options.clock.now();
     const ends = { isContinued: false, hasNoNewline: false };
-    const record = { stream: LogStream.STDOUT, atMs, line, ...ends };
+    const record = { stream, atMs, line, ...ends };
     const logs = this.#logs.get(id);
     if (logs === undefined) this.#logs.set(id, [record]);
     else logs.push(record);

@@ -13,7 +13,12 @@ export function launchBrowser(): Promise<Browser> {
   if (!existsSync(executablePath))
     throw new Error(`${executablePath} is missing: run 'scripts/setup.sh browser' as root`);
   // Without the last two, Chromium calls its vendor.
-  const args = ['--disable-gpu', '--no-proxy-server', '--disable-background-networking', '--disable-component-update'];
+  const args = [
+    '--disable-gpu',
+    '--no-proxy-server',
+    '--disable-background-networking',
+    '--disable-component-update',
+  ];
   return chromium.launch({ executablePath, args });
 }
 
@@ -29,7 +34,11 @@ export class Tab {
   }
 
   /** Opens `url` in a profile of its own, which accepts the cluster's certificate. */
-  static async open(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<Tab> {
+  static async open(
+    browser: Browser,
+    url: string,
+    options: BrowserContextOptions = {},
+  ): Promise<Tab> {
     const viewport = { width: 1360, height: 860 };
     const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true, ...options });
     context.setDefaultTimeout(deadlineMs);
@@ -43,7 +52,8 @@ export class Tab {
     });
     context.on('request', (one) => {
       const { origin, protocol } = new URL(one.url());
-      if (protocol !== 'blob:' && origin !== tab.origin) note(`request to another host: ${one.url()}`);
+      if (protocol !== 'blob:' && origin !== tab.origin)
+        note(`request to another host: ${one.url()}`);
     });
     await context.addInitScript(
       `addEventListener('securitypolicyviolation', (e) => console.error('CSP', e.violatedDirective, e.blockedURI, e.sample))`,

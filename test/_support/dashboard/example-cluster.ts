@@ -86,7 +86,12 @@ export interface ExampleCluster {
 
 /** host1 to host3 are managers. */
 export async function startExampleCluster(): Promise<ExampleCluster> {
-  TestDaemon.programs = { run: startShell, attach: startShell, readFiles: startShell, writeFiles: startShell };
+  TestDaemon.programs = {
+    run: startShell,
+    attach: startShell,
+    readFiles: startShell,
+    writeFiles: startShell,
+  };
   const lab = await SimulatedLab.up(5);
   const state = { isTroubled: false };
   const stops: (() => void)[] = [];
@@ -97,7 +102,9 @@ export async function startExampleCluster(): Promise<ExampleCluster> {
       ...env,
     });
   for (const [at, host] of lab.hosts.entries()) {
-    stops.push(animate(await poll(`the runtime of ${host}`, () => lab.daemon(host).runtime), state));
+    stops.push(
+      animate(await poll(`the runtime of ${host}`, () => lab.daemon(host).runtime), state),
+    );
     await tsctl(`node update --label-add zone=${'abcab'.charAt(at)} ${host}`);
   }
   await tsctl('node promote host2 host3');

@@ -15,7 +15,7 @@ import { routedGateway } from '#manager/dispatcher/route-content';
 import { gatewayKeyOf } from '#manager/ingress/gateway-route';
 import { clusterOf } from '#manager/objects/refs';
 import { aReadyNode, makeTestControl } from '#test/_support/control';
-import { GatewayClient } from '#test/_support/gateway';
+import { GatewayClient, withoutLogins } from '#test/_support/gateway';
 import { RealProxy } from '#test/_support/real-proxy';
 
 const url = 'https://api.test/api/v1/ListServices';
