@@ -9,7 +9,7 @@ services:
   prometheus:
     image: prom/prometheus:v3.5.0
     volumes: ["metrics:/prometheus"]
-    configs: [prometheus]
+    configs: [{source: prometheus, target: /etc/prometheus/prometheus.yml}]
     deploy:
       resources: {reservations: {cpus: "0.5", memory: 1G}}
   exporter:
