@@ -56,6 +56,8 @@ export const compactCodecs: Plugin = {
       .toSorted(([, a], [, b]) => rank(a) - rank(b))
       .map(([name, value]) => `export const ${name} = ${sourceOf(name, value)};`);
     const imports = `import { method } from '../codec.ts'; import { message } from '../../web/api/messages.ts';`;
+    // protobufjs does without this package, whose WebAssembly the page's policy forbids.
+    bundler.onLoad({ filter: /node_modules.long.umd/ }, () => ({ contents: '' }));
     bundler.onLoad({ filter: /proto.gen.tessera\.ts$/ }, () => ({
       contents: [imports, ...lines].join('\n'),
     }));
