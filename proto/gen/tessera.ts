@@ -28,12 +28,16 @@ export const CredentialKind = {
   INVITATION: 0,
   DEVICE: 1,
   TOKEN: 2,
+  SESSION: 260,
+  LOGIN_LINK: 261,
 } as const;
 export type CredentialKind = (typeof CredentialKind)[keyof typeof CredentialKind];
 export const CredentialKindNames: Readonly<Record<number, string>> = {
   0: 'INVITATION',
   1: 'DEVICE',
   2: 'TOKEN',
+  260: 'SESSION',
+  261: 'LOGIN_LINK',
 };
 
 
@@ -1009,6 +1013,7 @@ export interface Credential {
   readonly issuedAtMs: number;
   readonly providerId: string;
   readonly ruleIds: readonly string[];
+  readonly session?: SessionState | undefined;
 }
 export const Credential: MessageCodec<Credential> = {
   typeName: 'tessera.v1.Credential',
@@ -1024,6 +1029,7 @@ export const Credential: MessageCodec<Credential> = {
     { name: 'issuedAtMs', number: 9, type: 'uint64', shape: 'one' },
     { name: 'providerId', number: 24, type: 'string', shape: 'one' },
     { name: 'ruleIds', number: 25, type: 'string', shape: 'list' },
+    { name: 'session', number: 260, type: 'object', shape: 'one', message: (): MessageCodec<never> => SessionState as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', kind: 0, name: '', userId: '', grants: [], expiresAtMs: 0, issuedAtMs: 0, providerId: '', ruleIds: [], ...init };
@@ -1040,6 +1046,7 @@ export const Credential: MessageCodec<Credential> = {
     if (m.issuedAtMs !== 0) w.uint32(72).uint64(safe(m.issuedAtMs, 'issuedAtMs'));
     if (m.providerId !== '') w.uint32(194).string(m.providerId);
     for (const v of m.ruleIds) w.uint32(202).string(v);
+    if (m.session !== undefined) SessionState.write(m.session, w.uint32(2082).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -1085,6 +1092,9 @@ export const Credential: MessageCodec<Credential> = {
         case 25:
           m.ruleIds.push(r.string());
           break;
+        case 260:
+          m.session = SessionState.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -1094,6 +1104,58 @@ export const Credential: MessageCodec<Credential> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return Credential.read(r, r.len);
+  },
+};
+
+export interface SessionState {
+  readonly holder: string;
+  readonly sourceId: string;
+  readonly endsAtMs: number;
+}
+export const SessionState: MessageCodec<SessionState> = {
+  typeName: 'tessera.v1.SessionState',
+  fields: [
+    { name: 'holder', number: 1, type: 'string', shape: 'one' },
+    { name: 'sourceId', number: 2, type: 'string', shape: 'one' },
+    { name: 'endsAtMs', number: 3, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { holder: '', sourceId: '', endsAtMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.holder !== '') w.uint32(10).string(m.holder);
+    if (m.sourceId !== '') w.uint32(18).string(m.sourceId);
+    if (m.endsAtMs !== 0) w.uint32(24).uint64(safe(m.endsAtMs, 'endsAtMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SessionState.write, m);
+  },
+  read(r, end) {
+    const m = SessionState.create() as Mutable<SessionState>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.holder = r.string();
+          break;
+        case 2:
+          m.sourceId = r.string();
+          break;
+        case 3:
+          m.endsAtMs = toSafe(r.uint64(), 'endsAtMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SessionState;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SessionState.read(r, r.len);
   },
 };
 
@@ -1158,6 +1220,196 @@ export const CredentialHashes: MessageCodec<CredentialHashes> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return CredentialHashes.read(r, r.len);
+  },
+};
+
+export interface AcceptLoginLinkRequest {
+  readonly token: string;
+}
+export const AcceptLoginLinkRequest: MessageCodec<AcceptLoginLinkRequest> = {
+  typeName: 'tessera.v1.AcceptLoginLinkRequest',
+  fields: [
+    { name: 'token', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { token: '', ...init };
+  },
+  write(m, w) {
+    if (m.token !== '') w.uint32(10).string(m.token);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AcceptLoginLinkRequest.write, m);
+  },
+  read(r, end) {
+    const m = AcceptLoginLinkRequest.create() as Mutable<AcceptLoginLinkRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.token = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AcceptLoginLinkRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AcceptLoginLinkRequest.read(r, r.len);
+  },
+};
+
+export interface StartBrowserLoginRequest {
+  readonly provider: string;
+  readonly redirectUri: string;
+}
+export const StartBrowserLoginRequest: MessageCodec<StartBrowserLoginRequest> = {
+  typeName: 'tessera.v1.StartBrowserLoginRequest',
+  fields: [
+    { name: 'provider', number: 1, type: 'string', shape: 'one' },
+    { name: 'redirectUri', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { provider: '', redirectUri: '', ...init };
+  },
+  write(m, w) {
+    if (m.provider !== '') w.uint32(10).string(m.provider);
+    if (m.redirectUri !== '') w.uint32(18).string(m.redirectUri);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StartBrowserLoginRequest.write, m);
+  },
+  read(r, end) {
+    const m = StartBrowserLoginRequest.create() as Mutable<StartBrowserLoginRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.provider = r.string();
+          break;
+        case 2:
+          m.redirectUri = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StartBrowserLoginRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StartBrowserLoginRequest.read(r, r.len);
+  },
+};
+
+export interface StartBrowserLoginResponse {
+  readonly url: string;
+  readonly verifier: string;
+}
+export const StartBrowserLoginResponse: MessageCodec<StartBrowserLoginResponse> = {
+  typeName: 'tessera.v1.StartBrowserLoginResponse',
+  fields: [
+    { name: 'url', number: 1, type: 'string', shape: 'one' },
+    { name: 'verifier', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { url: '', verifier: '', ...init };
+  },
+  write(m, w) {
+    if (m.url !== '') w.uint32(10).string(m.url);
+    if (m.verifier !== '') w.uint32(18).string(m.verifier);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StartBrowserLoginResponse.write, m);
+  },
+  read(r, end) {
+    const m = StartBrowserLoginResponse.create() as Mutable<StartBrowserLoginResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.url = r.string();
+          break;
+        case 2:
+          m.verifier = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StartBrowserLoginResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StartBrowserLoginResponse.read(r, r.len);
+  },
+};
+
+export interface FinishBrowserLoginRequest {
+  readonly provider: string;
+  readonly redirectUri: string;
+  readonly verifier: string;
+  readonly query: string;
+}
+export const FinishBrowserLoginRequest: MessageCodec<FinishBrowserLoginRequest> = {
+  typeName: 'tessera.v1.FinishBrowserLoginRequest',
+  fields: [
+    { name: 'provider', number: 1, type: 'string', shape: 'one' },
+    { name: 'redirectUri', number: 2, type: 'string', shape: 'one' },
+    { name: 'verifier', number: 3, type: 'string', shape: 'one' },
+    { name: 'query', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { provider: '', redirectUri: '', verifier: '', query: '', ...init };
+  },
+  write(m, w) {
+    if (m.provider !== '') w.uint32(10).string(m.provider);
+    if (m.redirectUri !== '') w.uint32(18).string(m.redirectUri);
+    if (m.verifier !== '') w.uint32(26).string(m.verifier);
+    if (m.query !== '') w.uint32(34).string(m.query);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(FinishBrowserLoginRequest.write, m);
+  },
+  read(r, end) {
+    const m = FinishBrowserLoginRequest.create() as Mutable<FinishBrowserLoginRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.provider = r.string();
+          break;
+        case 2:
+          m.redirectUri = r.string();
+          break;
+        case 3:
+          m.verifier = r.string();
+          break;
+        case 4:
+          m.query = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as FinishBrowserLoginRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return FinishBrowserLoginRequest.read(r, r.len);
   },
 };
 
@@ -13130,6 +13382,172 @@ export const SocketError: MessageCodec<SocketError> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return SocketError.read(r, r.len);
+  },
+};
+
+export interface CreateLoginLinkRequest {
+}
+export const CreateLoginLinkRequest: MessageCodec<CreateLoginLinkRequest> = {
+  typeName: 'tessera.v1.CreateLoginLinkRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateLoginLinkRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateLoginLinkRequest.create() as Mutable<CreateLoginLinkRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateLoginLinkRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateLoginLinkRequest.read(r, r.len);
+  },
+};
+
+export interface CreateLoginLinkResponse {
+  readonly url: string;
+  readonly expiresAtMs: number;
+  readonly hasClusterCertificate: boolean;
+}
+export const CreateLoginLinkResponse: MessageCodec<CreateLoginLinkResponse> = {
+  typeName: 'tessera.v1.CreateLoginLinkResponse',
+  fields: [
+    { name: 'url', number: 1, type: 'string', shape: 'one' },
+    { name: 'expiresAtMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'hasClusterCertificate', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { url: '', expiresAtMs: 0, hasClusterCertificate: false, ...init };
+  },
+  write(m, w) {
+    if (m.url !== '') w.uint32(10).string(m.url);
+    if (m.expiresAtMs !== 0) w.uint32(16).uint64(safe(m.expiresAtMs, 'expiresAtMs'));
+    if (m.hasClusterCertificate !== false) w.uint32(24).bool(m.hasClusterCertificate);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateLoginLinkResponse.write, m);
+  },
+  read(r, end) {
+    const m = CreateLoginLinkResponse.create() as Mutable<CreateLoginLinkResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.url = r.string();
+          break;
+        case 2:
+          m.expiresAtMs = toSafe(r.uint64(), 'expiresAtMs');
+          break;
+        case 3:
+          m.hasClusterCertificate = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateLoginLinkResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateLoginLinkResponse.read(r, r.len);
+  },
+};
+
+export interface RemoveSessionsRequest {
+  readonly isCurrentOnly: boolean;
+}
+export const RemoveSessionsRequest: MessageCodec<RemoveSessionsRequest> = {
+  typeName: 'tessera.v1.RemoveSessionsRequest',
+  fields: [
+    { name: 'isCurrentOnly', number: 1, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { isCurrentOnly: false, ...init };
+  },
+  write(m, w) {
+    if (m.isCurrentOnly !== false) w.uint32(8).bool(m.isCurrentOnly);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveSessionsRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveSessionsRequest.create() as Mutable<RemoveSessionsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.isCurrentOnly = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveSessionsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveSessionsRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveSessionsResponse {
+  readonly count: number;
+}
+export const RemoveSessionsResponse: MessageCodec<RemoveSessionsResponse> = {
+  typeName: 'tessera.v1.RemoveSessionsResponse',
+  fields: [
+    { name: 'count', number: 1, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { count: 0, ...init };
+  },
+  write(m, w) {
+    if (m.count !== 0) w.uint32(8).uint32(m.count);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveSessionsResponse.write, m);
+  },
+  read(r, end) {
+    const m = RemoveSessionsResponse.create() as Mutable<RemoveSessionsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.count = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveSessionsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveSessionsResponse.read(r, r.len);
   },
 };
 
@@ -35737,6 +36155,9 @@ export const AuthenticationService = {
   startLogin: method('/tessera.v1.Authentication/StartLogin', false, false, StartLoginRequest, StartLoginResponse),
   pollLogin: method('/tessera.v1.Authentication/PollLogin', false, false, PollLoginRequest, PollLoginResponse),
   exchangeToken: method('/tessera.v1.Authentication/ExchangeToken', false, false, ExchangeTokenRequest, ExchangeTokenResponse),
+  acceptLoginLink: method('/tessera.v1.Authentication/AcceptLoginLink', false, false, AcceptLoginLinkRequest, DeviceCredential),
+  startBrowserLogin: method('/tessera.v1.Authentication/StartBrowserLogin', false, false, StartBrowserLoginRequest, StartBrowserLoginResponse),
+  finishBrowserLogin: method('/tessera.v1.Authentication/FinishBrowserLogin', false, false, FinishBrowserLoginRequest, DeviceCredential),
 } as const;
 
 export const AuditService = {
@@ -35771,6 +36192,8 @@ export const ControlService = {
   createToken: method('/tessera.v1.Control/CreateToken', false, false, CreateTokenRequest, CreateTokenResponse),
   listTokens: method('/tessera.v1.Control/ListTokens', false, false, ListTokensRequest, ListTokensResponse),
   removeToken: method('/tessera.v1.Control/RemoveToken', false, false, RemoveTokenRequest, RemoveTokenResponse),
+  createLoginLink: method('/tessera.v1.Control/CreateLoginLink', false, false, CreateLoginLinkRequest, CreateLoginLinkResponse),
+  removeSessions: method('/tessera.v1.Control/RemoveSessions', false, false, RemoveSessionsRequest, RemoveSessionsResponse),
   listAuditRecords: method('/tessera.v1.Control/ListAuditRecords', false, false, ListAuditRecordsRequest, ListAuditRecordsResponse),
   createProvider: method('/tessera.v1.Control/CreateProvider', false, false, CreateProviderRequest, ProviderChanged),
   updateProvider: method('/tessera.v1.Control/UpdateProvider', false, false, UpdateProviderRequest, ProviderChanged),
