@@ -3,6 +3,7 @@ import { AlertSeverity, AlertState } from '#proto';
 import type { Alert } from '#proto';
 import type { NodeRow, ServiceRow } from './cluster.ts';
 import { tsctl } from './format.ts';
+import { isJob } from './objects.ts';
 import { paths } from './paths.ts';
 import { troubleOf } from './states.ts';
 import { needsAttention, rankOf } from './tone.ts';
@@ -38,13 +39,20 @@ const ofAlert = (alert: Alert): Problem => ({
 
 const unreported = { isSilenced: false, isConsequence: false, sinceMs: 0 };
 
+/** For the states that do not follow "is". */
+const phrases: Readonly<Record<string, string>> = {
+  Failed: 'has failed',
+  'Update paused': 'has a paused update',
+  'Rollback paused': 'has a paused rollback',
+};
+
 function ofService({ name, stack, service, summary, state }: ServiceRow): Problem {
   const trouble = summary === undefined ? '' : troubleOf(service, summary);
   return {
     ...unreported,
     key: service.id,
     tone: state.tone === 'bad' ? 'bad' : 'warn',
-    summary: `service ${name}: ${state.text.toLowerCase()}`,
+    summary: `${isJob(service) ? 'job' : 'service'} ${name} ${phrases[state.text] ?? `is ${state.text.toLowerCase()}`}`,
     cause:
       trouble || service.jobStatus?.runs.at(-1)?.message || (service.updateStatus?.message ?? ''),
     remedy: `see '${tsctl('why', name)}'`,

@@ -4,9 +4,10 @@ import { useState } from 'preact/hooks';
 import { changeService } from '#client/updates';
 import type { ServiceChange } from '#client/updates';
 import { ControlService, replicasOf } from '#proto';
-import type { Service } from '#proto';
+import type { AutoscaleSpec, Service } from '#proto';
 import { limits } from '#spec/limits';
 import { editTask, setReplicas } from '#spec/service/edit';
+import { parseAutoscale } from '#spec/service/syntax/autoscale';
 import { call, can, connection } from '../../api/index.ts';
 import { counted, tsctl } from '../../model/format.ts';
 import { nameOf, stackOf } from '../../model/objects.ts';
@@ -77,21 +78,62 @@ function ScaleDialog({ service }: Props): JSX.Element {
   );
 }
 
-function whyNotScalable({ spec }: Service): string | undefined {
-  if (spec?.mode?.kind === 'global') return 'A global service runs one task on every node.';
-  if (spec?.autoscale === undefined) return undefined;
-  const { min, max } = spec.autoscale;
-  return `It scales by itself, between ${min} and ${max} replicas. Change that range in its spec.`;
+/** The cluster chooses the count of an autoscaled service, so only its range can be set. */
+function RangeDialog({ service, range }: Props & { readonly range: AutoscaleSpec }): JSX.Element {
+  const name = nameOf(service);
+  const [texts, setTexts] = useState({ min: String(range.min), max: String(range.max) });
+  const text = `min=${texts.min},max=${texts.max}`;
+  const edit: ServiceChange = (spec) => ({
+    ...spec,
+    autoscale: parseAutoscale('--autoscale', text, spec.autoscale),
+  });
+  const field = (key: 'min' | 'max', label: string): JSX.Element => (
+    <label class="field">
+      <span>{label}</span>
+      <input
+        class="count-input"
+        type="number"
+        min={key === 'min' ? 0 : 1}
+        max={replicasMax}
+        required
+        value={texts[key]}
+        onInput={(event) => setTexts({ ...texts, [key]: event.currentTarget.value })}
+      />
+    </label>
+  );
+  return (
+    <ActionDialog
+      title={`Scale ${name}`}
+      command={tsctl('service', 'update', '--autoscale', text, name)}
+      confirm="Scale"
+      run={() => change(service, edit, `${name} scales between ${texts.min} and ${texts.max}.`)}
+    >
+      <p>It scales by itself, and has {counted(replicasOf(service), 'replica')} now.</p>
+      <div class="row">
+        {field('min', 'At least')}
+        {field('max', 'At most')}
+      </div>
+    </ActionDialog>
+  );
 }
 
 export function Scale({ service }: Props): JSX.Element {
+  const { mode, autoscale } = service.spec ?? {};
   return (
     <Action
       label="Scale"
       icon="scale"
       verdict={can('service', 'scale', stackOf(service))}
-      obstacle={whyNotScalable(service)}
-      dialog={<ScaleDialog service={service} />}
+      obstacle={
+        mode?.kind === 'global' ? 'A global service runs one task on every node.' : undefined
+      }
+      dialog={
+        autoscale === undefined ? (
+          <ScaleDialog service={service} />
+        ) : (
+          <RangeDialog service={service} range={autoscale} />
+        )
+      }
     />
   );
 }
