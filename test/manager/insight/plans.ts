@@ -231,7 +231,7 @@ test('a service that waits only for one without tasks may be placed before the o
   const [sample] = fc.sample(shape, { numRuns: 1, seed: 1 });
   if (sample === undefined) throw new Error('no sample');
   const plain = { ...sample, isGlobal: false, cpus: 0, zone: undefined, isSpread: false };
-  const shapes = [
+  const shapes: Shape[] = [
     { ...plain, replicas: 1, priority: 0 },
     { ...plain, replicas: 0, priority: 0 },
     { ...plain, replicas: 1, priority: 5 },
