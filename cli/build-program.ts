@@ -4,7 +4,7 @@ import { addOpposites } from './flags/boolean-flags.ts';
 import type { Cli } from './cli.ts';
 import { commandSections, commandTree } from './command-tree.ts';
 import { aliasesOf, isGroup } from './command.ts';
-import type { CommandGroup, CommandNode, LeafCommand } from './command.ts';
+import type { CommandNode, LeafCommand } from './command.ts';
 import { globalFlagsWithValue, readGlobals } from './flags/global-flags.ts';
 import type { GlobalOptions } from './flags/global-flags.ts';
 import { dockerAdvice } from './docker-commands.ts';
@@ -28,12 +28,6 @@ function commandIndex(args: readonly string[]): number {
   return index;
 }
 
-/** The first two words after the global flags, e.g. ["service", "ls"]. */
-export function commandWords(args: readonly string[]): string[] {
-  const index = commandIndex(args);
-  return args.slice(index, index + 2);
-}
-
 function find(nodes: readonly CommandNode[], word: string | undefined): CommandNode | undefined {
   if (word === undefined) return undefined;
   return nodes.find(
@@ -41,41 +35,55 @@ function find(nodes: readonly CommandNode[], word: string | undefined): CommandN
   );
 }
 
+/** The deepest command or group that `args` name, and the index of the first word after its name. */
+export function findNode(args: readonly string[]): {
+  readonly node: CommandNode | undefined;
+  readonly end: number;
+} {
+  let node: CommandNode | undefined;
+  let end = commandIndex(args);
+  for (let nodes = commandTree; ; end++) {
+    const next = find(nodes, args[end]);
+    if (next === undefined) return { node, end };
+    node = next;
+    nodes = isGroup(next) ? next.commands : [];
+  }
+}
+
 /** The command that `args` run; undefined for help, a group without a command, or an unknown name. */
 export function findCommand(args: readonly string[]): LeafCommand | undefined {
-  const words = commandWords(args);
-  const first = find(commandTree, words[0]);
-  if (first === undefined || !isGroup(first)) return first;
-  const second = find(first.commands, words[1]);
-  return second !== undefined && !isGroup(second) ? second : undefined;
+  const { node } = findNode(args);
+  return node === undefined || isGroup(node) ? undefined : node;
 }
 
 /** Drops the flags after an unknown command, so that the error is about the command. */
 export function withoutUnknownFlags(args: readonly string[]): string[] {
-  const words = commandWords(args);
-  const group = find(commandTree, words[0]);
-  const count = group !== undefined && isGroup(group) ? 2 : 1;
-  const word = words[count - 1];
+  const { end } = findNode(args);
+  const word = args[end];
   if (word === undefined || word.startsWith('-') || args.includes('--help')) return [...args];
-  const end = commandIndex(args) + count;
   return [...args.slice(0, end), ...args.slice(end).filter((each) => !each.startsWith('-'))];
 }
 
-function addGroup(
+/** Adds the node and those below it to `parent` and to `made`. */
+function addNode(
   parent: Command,
-  group: CommandGroup,
+  node: CommandNode,
   printer: Printer,
-): Map<CommandNode, Command> {
-  const command = configureCommon(parent.command(group.name).summary(group.summary), printer);
-  command.description(group.summary).allowExcessArguments(true);
-  const made = new Map<CommandNode, Command>([[group, command]]);
-  for (const leaf of group.commands) made.set(leaf, addLeaf(command, leaf, printer));
+  made: Map<CommandNode, Command>,
+): void {
+  if (!isGroup(node)) {
+    made.set(node, addLeaf(parent, node, printer));
+    return;
+  }
+  const command = configureCommon(parent.command(node.name).summary(node.summary), printer);
+  command.description(node.summary).allowExcessArguments(true);
+  made.set(node, command);
+  for (const child of node.commands) addNode(command, child, printer, made);
   command.action(() => {
     const unknown = command.args[0];
     if (unknown !== undefined) command.error(unknownCommand(command, unknown));
     command.outputHelp();
   });
-  return made;
 }
 
 function addLeaf(parent: Command, leaf: LeafCommand, printer: Printer): Command {
@@ -121,11 +129,7 @@ export async function buildProgram(
   const made = new Map<CommandNode, Command>();
   for (const [heading, nodes] of Object.entries(commandSections)) {
     program.commandsGroup(heading);
-    for (const node of nodes) {
-      if (isGroup(node))
-        for (const [key, value] of addGroup(program, node, printer)) made.set(key, value);
-      else made.set(node, addLeaf(program, node, printer));
-    }
+    for (const node of nodes) addNode(program, node, printer, made);
   }
   program.action(() => {
     const unknown = program.args[0];

@@ -1,4 +1,5 @@
 /** Every command of `tsctl`: its name, its one-line summary, and the file that implements it. */
+import { alertCommands } from './alert-command-tree.ts';
 import type { CommandNode, LeafCommand } from './command.ts';
 import type { FileKind } from './secret/file-api.ts';
 
@@ -469,6 +470,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     ),
   ],
   'Management Commands:': [
+    { name: 'alert', summary: 'Manage alerts', commands: alertCommands },
     { name: 'auth', summary: 'Log in, and inspect your own access', commands: authCommands },
     {
       name: 'auth-provider',

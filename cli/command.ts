@@ -19,7 +19,7 @@ export interface LeafCommand {
 export interface CommandGroup {
   readonly name: string;
   readonly summary: string;
-  readonly commands: readonly LeafCommand[];
+  readonly commands: readonly CommandNode[];
 }
 
 export type CommandNode = LeafCommand | CommandGroup;
@@ -28,3 +28,6 @@ export const aliasesOf = ({ alias = [] }: LeafCommand): readonly string[] =>
   typeof alias === 'string' ? [alias] : alias;
 
 export const isGroup = (node: CommandNode): node is CommandGroup => 'commands' in node;
+
+export const leavesOf = (nodes: readonly CommandNode[]): readonly LeafCommand[] =>
+  nodes.flatMap((node) => (isGroup(node) ? leavesOf(node.commands) : node));

@@ -2,7 +2,7 @@
  * Parses and runs a command line. Only the module of the given command is loaded, to keep the start-up time short.
  */
 import type { Command } from 'commander';
-import { buildProgram, commandWords, findCommand, withoutUnknownFlags } from './build-program.ts';
+import { buildProgram, findCommand, findNode, withoutUnknownFlags } from './build-program.ts';
 import type { CliFactory, Printer } from './build-program.ts';
 import type { LeafCommand } from './command.ts';
 import { describeFailure, exitOk } from './failure.ts';
@@ -12,8 +12,7 @@ import { printable, safeTerminal } from './output/safe-terminal.ts';
 
 /** The arguments with `--flag=false` rewritten to a form that commander accepts. */
 function normalised(args: readonly string[], leaf: LeafCommand, command: Command): string[] {
-  const [first = ''] = commandWords(args);
-  const start = args.indexOf(first) + (command.parent?.parent === null ? 1 : 2);
+  const { end: start } = findNode(args);
   const words = normaliseSwitches(command, args.slice(start), leaf.passesThrough === true);
   return [...args.slice(0, start), ...words];
 }

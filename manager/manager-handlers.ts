@@ -14,6 +14,7 @@ import { authenticationHandlers } from './auth/handlers.ts';
 import { providerAccess } from './auth/oidc/login-handlers.ts';
 import { certificateHandlers, makeJoinToken } from './ca/index.ts';
 import type { CertificateSigner } from './ca/index.ts';
+import type { Alerts } from './alerts/index.ts';
 import type { AuditLog } from './audit/index.ts';
 import { auditedLogins, auditServiceHandlers, controlHandlers } from './api/index.ts';
 import type { PackBackup } from './api/index.ts';
@@ -59,6 +60,7 @@ export interface ManagerHandlersOptions extends Basics {
   readonly audit: AuditLog;
   readonly history: History | undefined;
   readonly calculations: Calculations;
+  readonly alerts: Alerts | undefined;
   readonly signer: CertificateSigner;
   readonly storeName?: string;
   readonly dispatcher: Dispatcher;

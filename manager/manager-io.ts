@@ -10,6 +10,7 @@ import { callUnary } from '#proto/rpc';
 import type { grpc } from '#proto/rpc';
 import { isRaftError } from 'raft-ts';
 import { nodeDisk } from 'raft-ts/node';
+import { networkSender } from './alerts/channels/sender-io.ts';
 import { certificateSigner } from './ca/certificates-io.ts';
 import type { HistoryPeer } from './history/index.ts';
 import { CertificateLoop } from './ingress/certificates/certificate-loop.ts';
@@ -33,6 +34,7 @@ const historyDeadlineMs = 5_000;
 type FromMachine =
   | 'disk'
   | 'diskUsage'
+  | 'alertSender'
   | 'historyPorts'
   | 'transport'
   | 'client'
@@ -125,6 +127,7 @@ export function nodeManager(options: NodeManagerOptions): Manager {
     transport: (addressOf) => new NodeRaftTransport({ ...options, addressOf }),
     client: membershipClient(channelFor),
     diskUsage: () => diskUsage(join(directory, 'raft')),
+    alertSender: networkSender(),
     signer: certificateSigner,
     packBackup,
     ...(etcd === undefined ? {} : { replication: etcdReplication(etcd, clusterId) }),

@@ -2,6 +2,7 @@
 import type { ClusterError, Ms } from '#lib';
 import type { Cluster, Node } from '#proto';
 import type { Disk, LogCipher, MemberId, RaftNodeOptions, Transport } from 'raft-ts';
+import type { AlertSender } from './alerts/index.ts';
 import type { CertificateSigner } from './ca/index.ts';
 import type { PackBackup } from './api/index.ts';
 import type { HistoryPeer } from './history/index.ts';
@@ -44,6 +45,8 @@ export interface ManagerOptions extends Omit<LoopDependencies, 'store'> {
     readonly disk: Disk;
     readonly peer: (address: string, signal: AbortSignal) => HistoryPeer;
   };
+  /** Without it, no alerts fire. */
+  readonly alertSender?: AlertSender;
   readonly diskUsage?: () => Promise<DiskUsage>;
   readonly gatewayStatus?: (() => GatewayStatus) | undefined;
   readonly transport: (addressOf: (id: MemberId) => MemberAddress | undefined) => ManagerTransport;

@@ -5,6 +5,7 @@ import { ImageIndex } from '#scheduler';
 import { ImageCopier, ImagePruner, ReportedImages } from './images/index.ts';
 import type { MemberId } from 'raft-ts';
 import { credentialReaper } from './auth/credential-reaper.ts';
+import { Alerts } from './alerts/index.ts';
 import { AuditLog } from './audit/index.ts';
 import { History, OutputCollector } from './history/index.ts';
 import { loginRefresher } from './auth/oidc/login-refresher.ts';
@@ -113,6 +114,10 @@ export class Manager {
     this.#demand = new Demand({ ...options, store: this.store });
     const reported = { images, reportedImages, demand: this.#demand };
     this.#dispatcher = new Dispatcher({ ...options, store: this.store, work, ...reported });
+    const { alertSender: sender } = options;
+    const managers = (): ReplicationStatus => this.status();
+    const alerts =
+      sender && new Alerts({ ...own, sender, managers, isLeader: () => this.isLeader() });
     this.#leadership = new Leadership({
       ...options,
       log,
@@ -122,13 +127,14 @@ export class Manager {
         await this.#bootstrap();
         await this.#forcing.demoteLost();
       },
-      loops: this.#loops(images, work, reportedImages),
+      loops: { ...this.#loops(images, work, reportedImages), ...alerts?.loops },
     });
     this.handlers = managerHandlers({
       ...options,
       storeVersion: this.#storeVersion,
       store: this.store,
       audit: this.audit,
+      alerts,
       history: this.history,
       calculations: this.#calculations,
       dispatcher: this.#dispatcher,

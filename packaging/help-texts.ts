@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { buildProgram } from '#cli/build-program';
 import { commandTree } from '#cli/command-tree';
-import { isGroup } from '#cli/command';
+import { leavesOf } from '#cli/command';
 import { fullName } from '#cli/help';
 import type { Cli } from '#cli/cli';
 
@@ -19,7 +19,7 @@ export async function tsctlHelp(width = Number.MAX_SAFE_INTEGER): Promise<readon
   const noCli = (): Cli => {
     throw new Error('--help needs no connection');
   };
-  const leaves = commandTree.flatMap((node) => (isGroup(node) ? node.commands : [node]));
+  const leaves = leavesOf(commandTree);
   const { program, made } = await buildProgram(noCli, leaves, printer);
   return [program, ...made.values()].map((command: Command) => {
     printed = '';

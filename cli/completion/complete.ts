@@ -2,6 +2,7 @@
  * `tsctl __complete LINE`, called by the completion scripts: prints candidates for the end of the line, one per line, with
  * a description after a tab. Names are read from the cluster. If that fails or is slow, they are omitted without an error.
  */
+import { shortId } from '#lib';
 import { ControlService, mainContainer } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '#client/connection';
@@ -39,6 +40,22 @@ const services: Source = async (connection) => {
 
 const sources: Readonly<Record<Exclude<LiveKind, 'context'>, Source>> = {
   service: services,
+  alert: async (connection) => {
+    const { alerts } = await connection.call(ControlService.listAlerts, {}, limits);
+    return alerts.map(({ id, summary }) => ({ text: shortId(id), help: summary }));
+  },
+  silence: async (connection) => {
+    const { silences } = await connection.call(ControlService.listAlerts, {}, limits);
+    return silences.map(({ id, comment }) => ({ text: shortId(id), help: comment }));
+  },
+  channel: async (connection) => {
+    const { channels } = await connection.call(ControlService.listAlertChannels, {}, limits);
+    return channels.map(({ spec }) => ({ text: spec?.name ?? '' }));
+  },
+  kind: async (connection) => {
+    const { rules } = await connection.call(ControlService.listAlertRules, {}, limits);
+    return rules.map(({ id, description }) => ({ text: id, help: description }));
+  },
   node: async (connection) => {
     const { nodes } = await connection.call(ControlService.listNodes, {}, limits);
     return nodes.map(({ id, description }) => ({ text: description?.hostname || id, help: id }));

@@ -1,6 +1,6 @@
 /** Determines what can be completed at the cursor from the flags and arguments of the commands. */
 import type { Argument, Command, Option } from 'commander';
-import { findCommand } from '../build-program.ts';
+import { findNode } from '../build-program.ts';
 import { commandTree } from '../command-tree.ts';
 import { isGroup } from '../command.ts';
 import type { CommandNode, LeafCommand } from '../command.ts';
@@ -20,6 +20,10 @@ export const liveKinds = [
   'volume',
   'task',
   'context',
+  'alert',
+  'silence',
+  'channel',
+  'kind',
 ] as const;
 export type LiveKind = (typeof liveKinds)[number];
 
@@ -94,19 +98,16 @@ export async function expectedAt(
   let start = 0;
   while (start < before.length && before[start]?.startsWith('-') === true)
     start += globalFlagsWithValue.has(before[start] ?? '') ? 2 : 1;
-  const leaf = findCommand(before);
-  if (start >= before.length || leaf === undefined) {
+  const { node, end } = findNode(before);
+  if (start >= before.length || node === undefined || isGroup(node)) {
     const program = await describe(undefined);
     if (start > before.length) return ofValue(program, before.at(-1) ?? '', '');
     if (current.startsWith('-')) return { ...nothing, candidates: flagsOf(program.options) };
     if (start >= before.length) return { ...nothing, candidates: ofNodes(commandTree) };
-    const group = commandTree.find(({ name }) => name === before[start]);
-    const isKnown = group !== undefined && isGroup(group) && start + 1 === before.length;
-    return isKnown ? { ...nothing, candidates: ofNodes(group.commands) } : nothing;
+    const isKnown = node !== undefined && isGroup(node) && end === before.length;
+    return isKnown ? { ...nothing, candidates: ofNodes(node.commands) } : nothing;
   }
-  const command = await describe(leaf);
-  const depth = command.parent?.parent === null ? 1 : 2;
-  return ofCommand(command, before.slice(start + depth), current, leaf.passesThrough === true);
+  return ofCommand(await describe(node), before.slice(end), current, node.passesThrough === true);
 }
 
 const findOption = (command: Command, word: string): Option | undefined =>

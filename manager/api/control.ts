@@ -1,6 +1,7 @@
 import { ControlService, Role } from '#proto';
 import { confine } from '../confinement/index.ts';
 import type { Store } from '../store/types.ts';
+import { alertHandlers } from './alerts.ts';
 import { audited, auditHandlers } from './audit.ts';
 import { authorized } from './authorize.ts';
 import type { AdmittedCall } from './authorize.ts';
@@ -62,6 +63,7 @@ const groups = [
   sessionHandlers,
   auditHandlers,
   providerHandlers,
+  alertHandlers,
   nodeHandlers,
   upgradeHandlers,
   networkHandlers,

@@ -74,6 +74,16 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   createLoginRule: write('auth-rule', 'create', 'admin'),
   removeLoginRule: write('auth-rule', 'remove', 'admin'),
 
+  listAlerts: read('alert', 'list', 'viewer'),
+  createAlertSilence: write('alert', 'silence', 'operator'),
+  removeAlertSilence: write('alert', 'unsilence', 'operator'),
+  listAlertRules: read('alert-rule', 'list', 'viewer'),
+  updateAlertRule: write('alert-rule', 'update', 'admin'),
+  listAlertChannels: read('alert-channel', 'list', 'admin'),
+  createAlertChannel: write('alert-channel', 'create', 'admin'),
+  testAlertChannel: write('alert-channel', 'test', 'admin'),
+  removeAlertChannel: write('alert-channel', 'remove', 'admin'),
+
   listNodes: read('node', 'list', 'viewer'),
   getNode: read('node', 'inspect', 'viewer'),
   updateNode: write('node', 'update', 'admin'),

@@ -9,6 +9,7 @@ import type {
   RootCa,
 } from '#proto';
 import type { ImageIndex } from '#scheduler';
+import type { Alerts } from '../alerts/index.ts';
 import type { AuditLog } from '../audit/index.ts';
 import type { CertificateSigner } from '../ca/signer.ts';
 import type { Confinement } from '../confinement/index.ts';
@@ -49,6 +50,8 @@ export interface ControlOptions {
   readonly audit?: AuditLog | undefined;
   /** Past events, and the last output of failed tasks. */
   readonly history?: History | undefined;
+  /** Without it, only stored alerts are listed. */
+  readonly alerts?: Pick<Alerts, 'observed' | 'sender'> | undefined;
   /** Set, together with a store that checks its writes, for callers who are not admins. */
   readonly confinement?: Confinement;
   /** Set for callers who are not admins: what they may see of data that is not in the store. */

@@ -62,6 +62,10 @@ function shownObject(
     case 'credential':
     case 'certificate':
     case 'issuer':
+    case 'alert':
+    case 'alertRule':
+    case 'alertSilence':
+    case 'alertChannel':
     case 'auditRecord':
     case 'auditRefusal':
       return undefined;

@@ -2,7 +2,7 @@
  * What a record says about a call. Only the fields named here are taken from a request, so a new field that holds a
  * secret cannot reach the log. Pure.
  */
-import { ClusterError } from '#lib';
+import { ClusterError, durationText } from '#lib';
 import { ProviderType, RoleNames, ServiceSpec, jobClaims } from '#proto';
 import type { AuditRecord, CallContext, ExecStart, Grant, LoginRule, Service } from '#proto';
 import type { Subject } from '../auth/subject.ts';
@@ -37,6 +37,12 @@ interface Named {
   readonly toRevision?: number;
   readonly provider?: string;
   readonly rule?: LoginRule;
+  /** Of a silence. */
+  readonly kind?: string;
+  readonly objectType?: string;
+  readonly objectRef?: string;
+  readonly stack?: string;
+  readonly durationMs?: number;
   /** The first message of an Exec. */
   readonly body?: Named;
   /** The first message of an upload. */
@@ -69,7 +75,7 @@ function nameIn(tx: ReadTransaction, resource: string, named: Named): string {
   if (image !== undefined || registry !== undefined) return withoutLogin(image ?? registry ?? '');
   const given = ref ?? named.spec?.name ?? named.name ?? named.nodeRef ?? '';
   // A user may have typed the address, which is a secret, as the name.
-  if (resource === 'log-drain' && /[:/]/.test(given)) return '';
+  if (['log-drain', 'alert-channel'].includes(resource) && /[:/]/.test(given)) return '';
   // An id means nothing to a reader once its object is gone.
   const task = resource === 'task' ? tx.get('task', given) : undefined;
   if (task !== undefined) return `${task.serviceName}.${task.slot || task.nodeId}.${task.id}`;
@@ -103,11 +109,18 @@ function grantText({ role, stackPattern, hasHostAccess }: Grant): string {
   return `${RoleNames[role]?.toLowerCase() ?? role}${stacks}${hasHostAccess ? ' with host' : ''}`;
 }
 
-function detailOf({ start, grants, rollback, toRevision = 0 }: Named): string {
+function detailOf(named: Named): string {
+  const { start, grants, rollback, toRevision = 0 } = named;
+  if (named.objectRef !== undefined) return silenceDetail(named);
   if (start !== undefined) return execDetail(start);
   if (toRevision > 0) return `rolled back to revision ${toRevision}`;
   if (rollback === true) return 'rolled back';
   return Array.isArray(grants) ? (grants as Grant[]).slice(0, 16).map(grantText).join(', ') : '';
+}
+
+function silenceDetail({ kind, objectType, objectRef, stack, durationMs = 0 }: Named): string {
+  const what = [kind, objectType, objectRef, stack && `stack ${stack}`].filter(Boolean);
+  return [...what, `for ${durationText(durationMs)}`].join(' ');
 }
 
 /** For a rule that is created or removed: whom it gives which roles. */

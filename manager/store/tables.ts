@@ -1,4 +1,8 @@
 import {
+  Alert,
+  AlertChannel,
+  AlertRule,
+  AlertSilence,
   AuditRecord,
   Certificate,
   Cluster,
@@ -20,6 +24,7 @@ import {
 } from '#proto';
 import type { MessageCodec } from '#proto';
 import { stackLabel } from '#scheduler';
+import { firingSubjectOf, silenceKeyOf } from './alert-keys.ts';
 import { filesOfService, filesOfTask } from './file-keys.ts';
 import type { KeysOf } from './index-tree.ts';
 import {
@@ -132,6 +137,10 @@ export const tables = {
   }),
   certificate: table(Certificate),
   issuer: table(Issuer),
+  alert: table(Alert, { indexes: { subject: firingSubjectOf } }),
+  alertRule: table(AlertRule),
+  alertSilence: table(AlertSilence, { indexes: { stack: silenceKeyOf } }),
+  alertChannel: table(AlertChannel, { nameOf: ({ spec }) => spec?.name ?? '' }),
   auditRecord: table(AuditRecord),
   auditRefusal: table(AuditRecord),
 } as const;

@@ -114,6 +114,10 @@ export class ClusterChecker {
       credential: new Map(),
       certificate: new Map(),
       issuer: new Map(),
+      alert: new Map(),
+      alertRule: new Map(),
+      alertSilence: new Map(),
+      alertChannel: new Map(),
       auditRecord: new Map(),
       auditRefusal: new Map(),
     };

@@ -9,6 +9,7 @@ import {
   withoutUnknown,
 } from '#proto';
 import type {
+  Alert,
   ChartRelease,
   Config,
   ContainerSpec,
@@ -213,6 +214,10 @@ export const withMessages = {
       },
     };
   },
+  alert: (alert: Alert, rewrite: Rewrite): Alert =>
+    alert.object?.type === 'service' || alert.object?.type === 'stack'
+      ? { ...alert, cause: afterColon(alert.cause, rewrite) }
+      : alert,
   stack: (stack: Stack, rewrite: Rewrite): Stack => ({
     ...stack,
     status: rewriteStatus(stack.status, rewrite),

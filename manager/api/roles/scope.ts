@@ -39,6 +39,8 @@ export function stackOf(tx: ReadTransaction, name: TableName, any: AnyObject): s
     case 'stack':
       return object.name;
     case 'certificate':
+    case 'alert':
+    case 'alertSilence':
       return object.stack;
     case 'stackRevision':
       return tx.get('stack', object.stackId)?.name ?? '';
@@ -156,6 +158,8 @@ export class Scope {
           hasValues ? object : withoutValues.stackRevision(object),
           rewrite,
         );
+      case 'alert':
+        return withMessages.alert(object, rewrite);
       case 'volume':
         return role >= Role.DEPLOYER ? object : withoutValues.volume(object);
       case 'secret':

@@ -14,8 +14,8 @@ export const dateOf = (atMs: Ms): string =>
   `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 /** Later than every regular renewal, which starts with a third of the lifetime left. */
-const expiresSoon = (issued: IssuedCertificate, nowMs: Ms): boolean =>
-  issued.notAfterMs - nowMs < Math.min(21 * dayMs, lifeOf(issued) / 4);
+export const expiryWarningAtMs = (issued: IssuedCertificate): Ms =>
+  issued.notAfterMs - Math.min(21 * dayMs, lifeOf(issued) / 4);
 
 function sourceOf({ fromSecret, fromAcme, fromCluster }: Certificate): CertificateSource {
   if (fromSecret !== undefined) return CertificateSource.SECRET;
@@ -41,7 +41,7 @@ function warningOf(status: CertificateStatus, record: Certificate, nowMs: Ms): s
   const { host, state, lastError, message, notAfterMs } = status;
   const served = servedOf(record);
   if (state === UNUSED) return '';
-  if (served !== undefined && expiresSoon(served, nowMs)) {
+  if (served !== undefined && nowMs > expiryWarningAtMs(served)) {
     const remedy = record.secret === '' ? message : `rotate secret ${record.secret}`;
     const when = `${state === EXPIRED ? 'expired' : 'expires'} on ${dateOf(notAfterMs)}`;
     return `the certificate of ${host} ${when}: ${lastError || remedy || 'its renewal is late'}`;

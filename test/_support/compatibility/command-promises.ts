@@ -2,12 +2,12 @@
 import type { Argument, Command, Option } from 'commander';
 import type { Cli } from '#cli/cli';
 import { commandTree } from '#cli/command-tree';
-import { isGroup } from '#cli/command';
+import { leavesOf } from '#cli/command';
 import { buildProgram } from '#cli/build-program';
 
 /** The command tree with the flags of every command. */
 export async function wholeProgram(): Promise<Command> {
-  const leaves = commandTree.flatMap((node) => (isGroup(node) ? node.commands : [node]));
+  const leaves = leavesOf(commandTree);
   const printer = { out: () => undefined, err: () => undefined };
   const { program } = await buildProgram(() => ({}) as Cli, leaves, printer);
   return program;

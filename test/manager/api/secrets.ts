@@ -1,6 +1,7 @@
 /** No method of the control API returns registry credentials. */
 import test from 'ava';
 import {
+  AlertChannelSpec,
   ClusterSpec,
   ControlService,
   LogOptions,
@@ -69,6 +70,17 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   createLoginRule: undefined,
   removeLoginRule: { provider: 'sso', name: 'ops' },
   removeToken: { ref: 'ci' },
+  createAlertChannel: {
+    spec: AlertChannelSpec.create({ name: 'ops', address: `http://127.0.0.1:1/${secret}` }),
+  },
+  listAlertChannels: {},
+  testAlertChannel: { name: 'ops' },
+  listAlerts: { includesResolved: true },
+  createAlertSilence: { durationMs: 1000 },
+  removeAlertSilence: { ref: 'a' },
+  listAlertRules: {},
+  updateAlertRule: { name: 'node-down', afterMs: 0 },
+  removeAlertChannel: { name: 'ops' },
   createSecret: { spec: { name: 'db' }, data: Buffer.from(secret) },
   listSecrets: {},
   getSecret: { ref: 'db' },
@@ -192,7 +204,7 @@ test('no response, log line or metric contains registry credentials', async (t) 
     const [cluster] = tx.list('cluster');
     const login = RegistryLogin.create({ registry: 'other.example', auth });
     if (cluster !== undefined)
-      tx.update('cluster', { ...cluster, storeVersion: 4, registryLogins: [login] });
+      tx.update('cluster', { ...cluster, storeVersion: 5, registryLogins: [login] });
   });
   new FakeWorker(own.work, 'n1', (stream) => stream.done());
   for (const name of Object.keys(requests) as (keyof typeof requests)[]) {

@@ -1,0 +1,189 @@
+/**
+ * The leader's loop that fires and resolves alerts. It judges every object once when it starts, and then only those that
+ * have changed or whose verdict names a time. Firing alerts are in the store, so a new leader continues them.
+ */
+import { Pacer } from '#lib';
+import type { Ms } from '#lib';
+import { AlertState } from '#proto';
+import type { Alert, Service, Task } from '#proto';
+import { DelayQueue } from '../loops/delay-queue.ts';
+import { objectsPerSlice } from '../loops/initial-sync.ts';
+import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
+import { ReconcileLoop } from '../loops/reconcile-loop.ts';
+import { subjectOf } from '../store/alert-keys.ts';
+import type { Commit, ReadTransaction, Subscription } from '../store/types.ts';
+import { isKnownToAll } from '../store/version-gate.ts';
+import { minuteMs } from './kinds.ts';
+import { planAlerts } from './plan-alerts.ts';
+import type { AlertChange, Observation } from './plan-alerts.ts';
+import { judge } from './rules/judge.ts';
+import type { Managers } from './rules/nodes.ts';
+import { TaskTally, wasOutOfMemory } from './rules/task-tally.ts';
+import { everySubject, expand, subjectsOfEvent } from './subjects.ts';
+import { alertWrites } from './write-alerts.ts';
+
+/** Passes start at multiples of this, so that what happens together is one write. */
+const tickMs: Ms = 1_000;
+/** A new leader first hears from the other managers, and starts its other loops. */
+const startDelayMs: Ms = 2_000;
+/** Judging a service reads all its tasks, so it waits this long for each: 100,000 are read once in 50 s. */
+const restPerTaskMs: Ms = 0.5;
+
+export interface AlertMonitorOptions extends LoopDependencies {
+  readonly managers: () => Managers;
+}
+
+export class AlertMonitor implements LeaderLoop {
+  readonly #options: AlertMonitorOptions;
+  readonly #loop: ReconcileLoop;
+  /** Subjects that have changed, and are in `#changes`. */
+  readonly #changed = new Set<string>();
+  readonly #changes = new DelayQueue();
+  readonly #rechecks = new DelayQueue();
+  readonly #observations = new Map<string, readonly Observation[]>();
+  /** For large services, by subject. */
+  readonly #restsMs = new Map<string, Ms>();
+  /** By subject. With a short task history, the task is deleted before its service is judged. */
+  readonly #outOfMemory = new Map<string, Task>();
+  #startsAtMs: Ms = 0;
+  #watch: Subscription | undefined;
+
+  constructor(options: AlertMonitorOptions) {
+    this.#options = options;
+    this.#loop = new ReconcileLoop({
+      ...options,
+      name: 'alerts',
+      pass: (signal) => this.#pass(signal),
+      onFailure: () => this.#startOver(),
+      catchUp: (signal) => options.store.readBarrier(signal),
+    });
+  }
+
+  start(): void {
+    const { store, clock } = this.#options;
+    this.#startsAtMs = clock.monotonic() + startDelayMs;
+    this.#watch = store.watch((commit) => this.#onCommit(commit), { name: 'alerts' });
+    this.#mark(everySubject, 0);
+    this.#loop.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#watch?.cancel();
+    await this.#loop.stop();
+    this.#observations.clear();
+  }
+
+  /** The conditions that hold, with their current texts. Those that have fired have the id of the stored alert. */
+  *observed(): Generator<Alert> {
+    for (const observations of this.#observations.values())
+      for (const { alert } of observations) yield alert;
+  }
+
+  #startOver(): void {
+    this.#changed.clear();
+    this.#changes.clear();
+    this.#mark(everySubject, 0);
+  }
+
+  #onCommit({ events }: Commit): void {
+    for (const event of events) {
+      if (event.table === 'task' && event.kind === 'update' && wasOutOfMemory(event.object))
+        if (!wasOutOfMemory(event.old))
+          this.#outOfMemory.set(`service/${event.object.serviceId}`, event.object);
+      for (const subject of subjectsOfEvent(event)) this.#mark(subject);
+    }
+  }
+
+  #mark(subject: string, givenMs?: Ms): void {
+    if (this.#changed.has(subject)) return;
+    const atMs = this.#options.clock.now() + (givenMs ?? this.#restsMs.get(subject) ?? 0);
+    this.#changed.add(subject);
+    this.#changes.set(subject, atMs);
+    this.#wakeAt(atMs);
+  }
+
+  #wakeAt(atMs: Ms): void {
+    const soonestMs = Math.max(atMs, this.#options.clock.now() + 1);
+    this.#loop.triggerAt(Math.ceil(soonestMs / tickMs) * tickMs);
+  }
+
+  async #pass(signal: AbortSignal): Promise<Ms> {
+    const { clock, store, random, managers } = this.#options;
+    const nowMs = clock.now();
+    if (clock.monotonic() < this.#startsAtMs) {
+      this.#wakeAt(nowMs);
+      return 0;
+    }
+    const tx = store.readSnapshot();
+    const pacer = new Pacer(clock, { itemsMax: objectsPerSlice, bytesMax: Infinity });
+    const pause = (): Promise<void> => pacer.yield(signal);
+    const changed = this.#changes.takeDue(nowMs);
+    for (const subject of changed) this.#changed.delete(subject);
+    const due = new Set(this.#rechecks.takeDue(nowMs));
+    for (const one of changed)
+      for (const subject of expand(tx, one, this.#observations.keys())) {
+        if (subject !== one && this.#restsMs.has(subject)) this.#mark(subject);
+        else due.add(subject);
+        if (pacer.shouldYield()) await pause();
+      }
+    const tally = (service: Service): Promise<TaskTally> => this.#tally(tx, service, pacer, pause);
+    const changes: AlertChange[] = [];
+    for (const subject of due) {
+      const judgement = await judge(subject, { tx, nowMs, managers, tally });
+      const observations = this.#observations.get(subject) ?? [];
+      const plan = planAlerts({ tx, nowMs, random, subject, judgement, observations });
+      if (plan.observations.length > 0) this.#observations.set(subject, plan.observations);
+      else this.#observations.delete(subject);
+      if (judgement === undefined) this.#forget(subject);
+      this.#rechecks.set(subject, plan.recheckAtMs);
+      changes.push(...plan.changes);
+      if (pacer.shouldYield()) await pause();
+    }
+    const costMs = clock.now() - nowMs;
+    if (changes.length > 0 && isKnownToAll(tx, 'StoreAction.alert')) await this.#write(changes);
+    this.#wakeAt(Math.min(this.#changes.nextAtMs, this.#rechecks.nextAtMs));
+    return Math.max(0, costMs);
+  }
+
+  #forget(subject: string): void {
+    this.#restsMs.delete(subject);
+    this.#outOfMemory.delete(subject);
+  }
+
+  async #tally(
+    tx: ReadTransaction,
+    service: Service,
+    pacer: Pacer,
+    pause: () => Promise<void>,
+  ): Promise<TaskTally> {
+    const subject = `service/${service.id}`;
+    const tally = new TaskTally(tx, service, this.#outOfMemory.get(subject));
+    let restMs = 0;
+    for (const task of tx.tasksOfService(service.id)) {
+      tally.add(task);
+      restMs += restPerTaskMs;
+      if (pacer.shouldYield()) await pause();
+    }
+    if (restMs > tickMs) this.#restsMs.set(subject, restMs);
+    else this.#restsMs.delete(subject);
+    return tally;
+  }
+
+  async #write(changes: readonly AlertChange[]): Promise<void> {
+    const { store, clock, log } = this.#options;
+    const { writes, refused } = store.view((tx) => alertWrites(tx, changes, clock.now()));
+    await store.batch(writes, (tx, { action, alert }) => {
+      if (action === 'remove') tx.remove('alert', alert.id);
+      else tx[action]('alert', alert);
+    });
+    for (const alert of refused) this.#rechecks.set(subjectOf(alert), clock.now() + minuteMs);
+    for (const { action, alert } of writes) {
+      if (action === 'remove') continue;
+      const isFiring = alert.state === AlertState.FIRING;
+      // The next plan knows when its silence ends.
+      if (isFiring && alert.firingSequence === 0) this.#mark(subjectOf(alert));
+      const { id, kind, summary } = alert;
+      log.info(isFiring ? 'alert firing' : 'alert resolved', { alertId: id, kind, summary });
+    }
+  }
+}
