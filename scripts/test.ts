@@ -25,6 +25,7 @@ const withoutLong = ['--match', `!${longMark}*`];
 const longFiles = [
   'test/agent/ingress/haproxy-traffic.ts',
   'test/agent/network/overlay/two-hosts.ts',
+  'test/cluster/alerts.ts',
   'test/cluster/autoscale.ts',
   'test/daemon/etcd-failover.ts',
   'test/daemon/force-new-cluster.ts',

@@ -53,6 +53,8 @@ function shownObject(
       return isDetailed ? { kind: 'config', config: redactFile(object as Config) } : undefined;
     case 'volume':
       return isDetailed ? { kind: 'volume', volume: object as Volume } : undefined;
+    case 'alert':
+      return isDetailed ? { kind: 'alert', alert: object as Alert } : undefined;
     case 'cluster':
     case 'revision':
     case 'stack':
@@ -62,7 +64,6 @@ function shownObject(
     case 'credential':
     case 'certificate':
     case 'issuer':
-    case 'alert':
     case 'alertRule':
     case 'alertSilence':
     case 'alertChannel':
