@@ -34936,6 +34936,10 @@ export interface StoreAction {
     | { readonly kind: 'credential'; readonly credential: Credential }
     | { readonly kind: 'certificate'; readonly certificate: Certificate }
     | { readonly kind: 'issuer'; readonly issuer: Issuer }
+    | { readonly kind: 'alert'; readonly alert: Alert }
+    | { readonly kind: 'alertRule'; readonly alertRule: AlertRule }
+    | { readonly kind: 'alertSilence'; readonly alertSilence: AlertSilence }
+    | { readonly kind: 'alertChannel'; readonly alertChannel: AlertChannel }
     | undefined;
 }
 export const StoreAction: MessageCodec<StoreAction> = {
@@ -34960,6 +34964,10 @@ export const StoreAction: MessageCodec<StoreAction> = {
     { name: 'credential', number: 103, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Credential as MessageCodec<never> },
     { name: 'certificate', number: 130, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Certificate as MessageCodec<never> },
     { name: 'issuer', number: 131, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Issuer as MessageCodec<never> },
+    { name: 'alert', number: 250, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Alert as MessageCodec<never> },
+    { name: 'alertRule', number: 251, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertRule as MessageCodec<never> },
+    { name: 'alertSilence', number: 252, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertSilence as MessageCodec<never> },
+    { name: 'alertChannel', number: 253, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertChannel as MessageCodec<never> },
     { name: 'changed', number: 7, type: 'uint32', shape: 'list' },
   ],
   create(init) {
@@ -35026,6 +35034,18 @@ export const StoreAction: MessageCodec<StoreAction> = {
         break;
       case 'issuer':
         Issuer.write(m.target.issuer, w.uint32(1050).fork()).ldelim();
+        break;
+      case 'alert':
+        Alert.write(m.target.alert, w.uint32(2002).fork()).ldelim();
+        break;
+      case 'alertRule':
+        AlertRule.write(m.target.alertRule, w.uint32(2010).fork()).ldelim();
+        break;
+      case 'alertSilence':
+        AlertSilence.write(m.target.alertSilence, w.uint32(2018).fork()).ldelim();
+        break;
+      case 'alertChannel':
+        AlertChannel.write(m.target.alertChannel, w.uint32(2026).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -35096,6 +35116,18 @@ export const StoreAction: MessageCodec<StoreAction> = {
           break;
         case 131:
           m.target = { kind: 'issuer', issuer: Issuer.read(r, r.uint32() + r.pos) };
+          break;
+        case 250:
+          m.target = { kind: 'alert', alert: Alert.read(r, r.uint32() + r.pos) };
+          break;
+        case 251:
+          m.target = { kind: 'alertRule', alertRule: AlertRule.read(r, r.uint32() + r.pos) };
+          break;
+        case 252:
+          m.target = { kind: 'alertSilence', alertSilence: AlertSilence.read(r, r.uint32() + r.pos) };
+          break;
+        case 253:
+          m.target = { kind: 'alertChannel', alertChannel: AlertChannel.read(r, r.uint32() + r.pos) };
           break;
         case 7:
           if ((tag & 7) === 2) {
@@ -35176,6 +35208,10 @@ export interface SnapshotRecord {
     | { readonly kind: 'credential'; readonly credential: Credential }
     | { readonly kind: 'certificate'; readonly certificate: Certificate }
     | { readonly kind: 'issuer'; readonly issuer: Issuer }
+    | { readonly kind: 'alert'; readonly alert: Alert }
+    | { readonly kind: 'alertRule'; readonly alertRule: AlertRule }
+    | { readonly kind: 'alertSilence'; readonly alertSilence: AlertSilence }
+    | { readonly kind: 'alertChannel'; readonly alertChannel: AlertChannel }
     | undefined;
 }
 export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
@@ -35200,6 +35236,10 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
     { name: 'credential', number: 103, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Credential as MessageCodec<never> },
     { name: 'certificate', number: 130, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Certificate as MessageCodec<never> },
     { name: 'issuer', number: 131, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Issuer as MessageCodec<never> },
+    { name: 'alert', number: 250, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Alert as MessageCodec<never> },
+    { name: 'alertRule', number: 251, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertRule as MessageCodec<never> },
+    { name: 'alertSilence', number: 252, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertSilence as MessageCodec<never> },
+    { name: 'alertChannel', number: 253, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertChannel as MessageCodec<never> },
   ],
   create(init) {
     return { ...init };
@@ -35262,6 +35302,18 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
         break;
       case 'issuer':
         Issuer.write(m.target.issuer, w.uint32(1050).fork()).ldelim();
+        break;
+      case 'alert':
+        Alert.write(m.target.alert, w.uint32(2002).fork()).ldelim();
+        break;
+      case 'alertRule':
+        AlertRule.write(m.target.alertRule, w.uint32(2010).fork()).ldelim();
+        break;
+      case 'alertSilence':
+        AlertSilence.write(m.target.alertSilence, w.uint32(2018).fork()).ldelim();
+        break;
+      case 'alertChannel':
+        AlertChannel.write(m.target.alertChannel, w.uint32(2026).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -35332,6 +35384,18 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
           break;
         case 131:
           m.target = { kind: 'issuer', issuer: Issuer.read(r, r.uint32() + r.pos) };
+          break;
+        case 250:
+          m.target = { kind: 'alert', alert: Alert.read(r, r.uint32() + r.pos) };
+          break;
+        case 251:
+          m.target = { kind: 'alertRule', alertRule: AlertRule.read(r, r.uint32() + r.pos) };
+          break;
+        case 252:
+          m.target = { kind: 'alertSilence', alertSilence: AlertSilence.read(r, r.uint32() + r.pos) };
+          break;
+        case 253:
+          m.target = { kind: 'alertChannel', alertChannel: AlertChannel.read(r, r.uint32() + r.pos) };
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -36201,6 +36265,15 @@ export const ControlService = {
   removeProvider: method('/tessera.v1.Control/RemoveProvider', false, false, RemoveProviderRequest, ProviderChanged),
   createLoginRule: method('/tessera.v1.Control/CreateLoginRule', false, false, CreateLoginRuleRequest, ProviderChanged),
   removeLoginRule: method('/tessera.v1.Control/RemoveLoginRule', false, false, RemoveLoginRuleRequest, ProviderChanged),
+  listAlerts: method('/tessera.v1.Control/ListAlerts', false, false, ListAlertsRequest, ListAlertsResponse),
+  createAlertSilence: method('/tessera.v1.Control/CreateAlertSilence', false, false, CreateAlertSilenceRequest, CreateAlertSilenceResponse),
+  removeAlertSilence: method('/tessera.v1.Control/RemoveAlertSilence', false, false, RemoveAlertSilenceRequest, AlertsChanged),
+  listAlertRules: method('/tessera.v1.Control/ListAlertRules', false, false, ListAlertRulesRequest, ListAlertRulesResponse),
+  updateAlertRule: method('/tessera.v1.Control/UpdateAlertRule', false, false, UpdateAlertRuleRequest, AlertsChanged),
+  createAlertChannel: method('/tessera.v1.Control/CreateAlertChannel', false, false, CreateAlertChannelRequest, CreateAlertChannelResponse),
+  listAlertChannels: method('/tessera.v1.Control/ListAlertChannels', false, false, ListAlertChannelsRequest, ListAlertChannelsResponse),
+  testAlertChannel: method('/tessera.v1.Control/TestAlertChannel', false, false, AlertChannelRequest, AlertsChanged),
+  removeAlertChannel: method('/tessera.v1.Control/RemoveAlertChannel', false, false, AlertChannelRequest, AlertsChanged),
   listNodes: method('/tessera.v1.Control/ListNodes', false, false, ListNodesRequest, ListNodesResponse),
   getNode: method('/tessera.v1.Control/GetNode', false, false, GetNodeRequest, GetNodeResponse),
   updateNode: method('/tessera.v1.Control/UpdateNode', false, false, UpdateNodeRequest, UpdateNodeResponse),

@@ -45,7 +45,7 @@ export function judgeVolume(tx: ReadTransaction, volume: Volume, nowMs: Ms): Ver
     cause: `one is due every ${durationText(policy.periodMs)}, and ${last}${down && `; node ${down} is down`}`,
     remedy: `see 'tsctl volume inspect ${name}'; 'tsctl volume backup ${name}' makes a copy by hand`,
     sinceMs: overdueAtMs,
-    isInhibited: failed.condition?.isInhibited === false,
+    isInhibited: failed.condition !== undefined && down === '',
   };
   return { 'backup-failed': failed, 'backup-overdue': { condition } };
 }

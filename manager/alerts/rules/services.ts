@@ -8,7 +8,7 @@ import { isWaiting } from '../../tasks/dependencies.ts';
 import { isHalted } from '../../tasks/halted.ts';
 import { isJob, runsKeptOf, scheduleOf } from '../../tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../../tasks/service-config.ts';
-import { changedAtMs, isUnready, stateOf } from '../../tasks/task-state.ts';
+import { changedAtMs, isRunning, isUnready, stateOf } from '../../tasks/task-state.ts';
 import { isUpdating } from '../../tasks/update-state.ts';
 import { hourMs } from '../kinds.ts';
 import { isPartOfDeployment, updateFailed } from './deployments.ts';
@@ -33,9 +33,20 @@ function taskText(task: Task): string {
   return `task ${taskName(task)} is in the state ${state}${detail ? `: ${detail}` : ''}`;
 }
 
-function outOfMemory(service: Service, { lastOutOfMemory: task }: TaskTally, nowMs: Ms): Verdict {
+function outOfMemory(tx: ReadTransaction, service: Service, tally: TaskTally, nowMs: Ms): Verdict {
+  const { lastOutOfMemory: task } = tally;
   const limit = memoryLimitOf(service.spec?.task);
-  if (task === undefined || memoryLimitOf(task.spec) !== limit) return well;
+  const occurrence = String(limit);
+  if (task === undefined) {
+    // The task may have been deleted before this leader was elected.
+    const firing = [...tx.byIndex('alert', 'subject', `service/${service.id}`)];
+    const fired = firing.find(
+      (one) => one.kind === 'out-of-memory' && one.occurrence === occurrence,
+    );
+    const untilMs = fired === undefined ? 0 : fired.firedAtMs + outOfMemoryLastsMs;
+    return untilMs > nowMs ? { isUndecided: true, recheckAtMs: untilMs } : well;
+  }
+  if (memoryLimitOf(task.spec) !== limit) return well;
   const recheckAtMs = changedAtMs(task) + outOfMemoryLastsMs;
   if (recheckAtMs <= nowMs) return well;
   const name = nameOf(service);
@@ -45,6 +56,7 @@ function outOfMemory(service: Service, { lastOutOfMemory: task }: TaskTally, now
     summary: `service ${name} ran out of memory`,
     cause: `task ${taskName(task)} was killed ${why}`,
     remedy: `give it more with 'tsctl service update --${flag}-memory SIZE ${name}', or look for a leak`,
+    occurrence,
   };
   return { condition, recheckAtMs };
 }
@@ -64,7 +76,7 @@ function crashLoop(
   const who = tasks.length > 1 ? `${tasks.length} tasks have` : `task ${taskName(task)} has`;
   const times = tasks.length > 1 ? 'several' : task.restartCount;
   const condition = {
-    isCritical: tally.servingCount <= tasks.length,
+    isCritical: tally.servingCount <= tasks.filter(isRunning).length,
     summary: `service ${name} keeps crashing`,
     cause: `${who} failed ${times} times in a row${reason ? `: ${reason}` : ''}`,
     remedy: `read its output with 'tsctl service logs ${name}'; 'tsctl service rollback ${name}' undoes the last update`,
@@ -82,6 +94,8 @@ function tooFewReplicas(service: Service, tally: TaskTally, isLooping: boolean):
   const name = nameOf(service);
   const lost = short.flatMap(({ lostWith }) => lostWith ?? []);
   const isByNodes = servingCount + lost.length >= desired;
+  // An update that makes no progress fails by itself.
+  const isByUpdate = isUpdating(service) && !isWaiting(service) && servingCount > 0;
   const unexplained = short.find(({ lostWith }) => lostWith === undefined);
   let cause =
     unexplained === undefined ? 'its tasks are not created' : taskText(unexplained.newest);
@@ -94,8 +108,7 @@ function tooFewReplicas(service: Service, tally: TaskTally, isLooping: boolean):
       summary: `service ${name} has ${servingCount} of ${desired} replicas`,
       cause,
       remedy: `see 'tsctl why ${name}' and 'tsctl service ps ${name}'`,
-      // An update that makes no progress fails by itself.
-      isInhibited: isByNodes || isLooping || (isUpdating(service) && !isWaiting(service)),
+      isInhibited: isByNodes || isLooping || isByUpdate,
     },
   };
 }
@@ -156,7 +169,7 @@ export function judgeService(
 ): Verdicts {
   // Somebody is watching the tasks of `tsctl run`.
   if (service.spec?.task?.containers.some(({ isAttached }) => isAttached) === true) return {};
-  const memory = outOfMemory(service, tally, nowMs);
+  const memory = outOfMemory(tx, service, tally, nowMs);
   if (isJob(service)) return { 'out-of-memory': memory, 'job-failed': jobFailed(tx, service) };
   if (isHalted(service)) return {};
   const loop = crashLoop(service, tally, memory.condition !== undefined, nowMs);

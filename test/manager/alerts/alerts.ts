@@ -75,6 +75,8 @@ test('a lost node is one message, whatever follows from it, and a new leader add
   const world = await AlertWorld.make();
   await create(world, onlyOn('n3', 'db'));
   await create(world, stackService('web', { replicas: 3 }));
+  world.managers = { members: members(true, true, true), needsQuorum: true };
+  await world.changeLeader();
   await world.minutes(1);
   world.managers = { members: members(true, true, false), needsQuorum: true };
   await world.loseNode('n3');
@@ -217,7 +219,9 @@ test('out of memory lasts for an hour after the last kill, or until the limit ch
     await world.write((tx) => tx.remove('task', task?.id ?? ''));
   };
   await kill();
-  await world.minutes(50);
+  await world.minutes(10);
+  await world.changeLeader();
+  await world.minutes(40);
   await kill();
   await world.minutes(50);
   t.deepEqual(world.received(), ['firing out-of-memory web']);
@@ -317,6 +321,10 @@ test('a backup fails, or is overdue while its node is down', async (t) => {
   };
   await attempt('disk full');
   await world.minutes(300);
+  // As after an election.
+  await world.setNodeState('n1', NodeState.READY);
+  await world.changeLeader();
+  await world.minutes(4);
   await attempt('');
   await world.minutes(60);
   await world.loseNode('n2');
