@@ -2,7 +2,7 @@
 NODE := node_modules/.bin/node
 SHELL := /bin/sh
 
-.PHONY: help setup setup-tests demo test test-all test-hosts check docs sim mutants bench build deb npm clean
+.PHONY: help setup setup-tests setup-browser demo test test-all test-hosts check docs screenshot sim mutants bench build deb npm clean
 
 help: ## print this help
 	@sed -n 's/^\([a-z-]*\):.*## /  make \1\t/p' Makefile
@@ -13,13 +13,16 @@ setup: ## install what tesserad needs: Debian packages, npm packages and the pin
 setup-tests: setup
 	@scripts/setup.sh tests
 
+setup-browser:
+	@scripts/setup.sh browser
+
 demo: setup-tests build ## start three hosts on this machine and an application with HTTPS (KEEP=1 keeps them running)
 	@$(NODE) scripts/demo.ts
 
 test: setup-tests ## run the gate: checks and quick tests (PARTS='check unit sim e2e')
 	@$(NODE) scripts/test.ts $(PARTS)
 
-test-all: setup-tests ## run the gate and the long tests: charts, upgrades, chaos, random seeds
+test-all: setup-tests setup-browser ## run the gate and the long tests: charts, upgrades, chaos, random seeds
 	@$(NODE) scripts/test.ts check unit sim e2e long
 
 test-hosts: ## test the Debian package on virtual machines (SUITES='trixie bookworm', KEEP=1 keeps them running)
@@ -33,17 +36,20 @@ check: ## check types, lint, shell scripts, import rules, format and dead code
 docs: setup ## write docs/commands.md and docs/monitoring.md from the code
 	@$(NODE) scripts/generate-docs.ts
 
+screenshot: setup-browser ## make the README's screenshot of the dashboard: docs/dashboard.png
+	@$(NODE) test/_support/dashboard/screenshots.ts --as docs/dashboard.png /
+
 sim: setup ## run the simulator (SEEDS=100 SEED=1 WORLD=raft)
 	@$(NODE) test/sim/run.ts $(if $(SEEDS),--seeds $(SEEDS)) $(if $(SEED),--seed $(SEED)) $(if $(WORLD),--world $(WORLD))
 
 mutants: setup-tests ## mutation tests: the tests must detect each known bug (ONLY='NAME ...')
 	@$(NODE) scripts/mutants.ts $(ONLY)
 
-bench: setup-tests build ## run benchmarks, compared with peers if installed (ONLY=services,scheduler)
+bench: setup-tests $(if $(ONLY),$(if $(findstring dashboard,$(ONLY)),setup-browser),setup-browser) build ## run benchmarks, compared with peers if installed (ONLY=services,scheduler)
 	@$(NODE) scripts/make-image.ts
 	@ONLY="$(ONLY)" $(NODE) test/bench/run.ts
 
-build: setup ## bundle tsctl and tesserad into build/ for a faster start
+build: setup ## bundle tsctl, tesserad and the dashboard into build/ for a faster start
 	@$(NODE) scripts/build.ts
 
 deb: setup ## build Debian packages for amd64 and arm64: build/tessera_VERSION_ARCH.deb

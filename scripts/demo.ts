@@ -1,6 +1,7 @@
 /**
  * `make demo`: starts three hosts on this machine, deploys the README's Compose file with three replicas, and requests its
- * name over HTTPS from each host. Removes the lab at the end unless KEEP=1 is set. Exit code 1 on failure.
+ * name over HTTPS from each host. Removes the lab at the end unless KEEP=1 is set, which ends with a link to the dashboard.
+ * Exit code 1 on failure.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -70,6 +71,17 @@ async function demo(): Promise<void> {
   for (const { status } of nodes) await requestReplicas(status.address.replace(/:\d+$/, ''));
 }
 
+/** At the lab's gateway, since the link must work after this program has ended. */
+async function showDashboard(): Promise<void> {
+  await must([tsctl, 'cluster', 'update', '--gateway-port', '7443']);
+  const [link] =
+    /^https:\S+/m.exec(await must([tsctl, 'dashboard', '--gateway', '--no-open'])) ?? [];
+  console.log(
+    "demo: this link opens the dashboard once, within 10 minutes. Your browser will warn of the lab's own\n" +
+      `      certificate; 'bin/tsctl dashboard' gives you a new link without that warning.\n\n${link}`,
+  );
+}
+
 requireNode();
 const startedAt = performance.now();
 const isKept = process.env['KEEP'] === '1';
@@ -88,3 +100,4 @@ try {
     );
   else await show('lab', 'down', '--name', lab);
 }
+if (isKept && process.exitCode === undefined) await showDashboard();

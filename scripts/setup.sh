@@ -1,10 +1,11 @@
 #!/bin/sh
 # Installs the dependencies of Tessera on Debian 12: Debian packages and the npm packages of the lock file, including the
-# pinned Node. Idempotent. Usage: setup.sh [tests|check|hosts], where 'tests' adds what tests, demo and benchmarks need,
-# 'check' what 'make check' needs, and 'hosts' what 'make test-hosts' needs.
+# pinned Node. Idempotent. Usage: setup.sh [tests|check|browser|hosts], where 'tests' adds what tests, demo and benchmarks
+# need, 'check' what 'make check' needs, 'browser' what the long tests and the benchmark of the dashboard need, and 'hosts' what 'make test-hosts' needs.
 set -eu
 cd "$(dirname "$0")/.."
 
+mode=${1-}
 started=$(date +%s)
 say() { echo "setup: $*"; }
 
@@ -51,6 +52,8 @@ dockerd docker.io"
 [ "${1-}" = tests ] || to_test=
 [ "${1-}" != check ] || to_run="$to_run
 shellcheck shellcheck"
+[ "${1-}" != browser ] || to_run="$to_run
+chromium chromium"
 [ "${1-}" != hosts ] || to_run="$to_run
 qemu-system-x86_64 qemu-system-x86
 qemu-img qemu-utils
@@ -66,6 +69,10 @@ missing() {
   done
   # For Node.
   /sbin/ldconfig -p | grep -Fq libatomic.so.1 || echo libatomic1
+  # For screenshots.
+  [ "$mode" != browser ] || for package in fonts-inter fonts-jetbrains-mono; do
+    dpkg -s "$package" >/dev/null 2>&1 || echo "$package"
+  done
   [ -n "$to_test" ] || return 0
   # The demo's image needs a statically linked busybox, and the counter chart's image needs Flask and the Redis client.
   for package in busybox-static python3-flask python3-redis; do

@@ -14,7 +14,9 @@ type AnyMethod = Method<unknown, unknown>;
 const open = {
   anonymous: [
     // The provider checks who logs in.
+    'Authentication/FinishBrowserLogin',
     'Authentication/PollLogin',
+    'Authentication/StartBrowserLogin',
     'Authentication/StartLogin',
     'CertificateAuthority/GetRootCertificate',
     'CertificateAuthority/IssueCertificate',
@@ -22,9 +24,12 @@ const open = {
   worker: [
     // They check the invitation, token or code in the request.
     'Authentication/AcceptInvitation',
+    'Authentication/AcceptLoginLink',
     'Authentication/ExchangeToken',
+    'Authentication/FinishBrowserLogin',
     'Authentication/PollLogin',
     'Authentication/RenewCredential',
+    'Authentication/StartBrowserLogin',
     'Authentication/StartLogin',
     'CertificateAuthority/GetRootCertificate',
     'CertificateAuthority/IssueCertificate',

@@ -101,6 +101,7 @@ async function readIdentity(): Promise<void> {
   if (known.kind === 'in' && textOf(known.me) === textOf(me)) return;
   session.value = { kind: 'in', me };
   if (known.kind === 'in') restart.abort();
+  else await renewSession();
 }
 
 function showFailure(error: unknown): void {

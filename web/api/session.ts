@@ -43,14 +43,21 @@ async function post<T>(action: string, body: object = {}): Promise<T> {
   return answer;
 }
 
-/** Shows the login page. */
-export function endSession(reason: string): void {
-  if (session.peek().kind === 'out') return;
+function showLogin(reason: string): void {
   session.value = { kind: 'out', reason, providers: [] };
   post<{ readonly providers: readonly string[] }>('providers').then(
-    ({ providers }) => (session.value = { kind: 'out', reason, providers }),
+    ({ providers }) => {
+      const shown = session.peek();
+      if (shown.kind === 'out') session.value = { ...shown, providers };
+    },
     () => undefined,
   );
+}
+
+/** Shows the login page. The first reason stays. */
+export function endSession(reason: string): void {
+  localStorage.removeItem(proofKey);
+  if (session.peek().kind !== 'out') showLogin(reason);
 }
 
 /** Uses the one-time code of a link, or the answer of a provider, if the address has one. False if that has failed. */
@@ -71,7 +78,7 @@ export async function finishLogin(): Promise<boolean> {
   } catch (error) {
     // A link that is opened twice does not end the session that it has started.
     if (!isCallback && storedProof() !== '') return true;
-    endSession(messageOf(error));
+    showLogin(messageOf(error));
     return false;
   }
 }
@@ -92,7 +99,7 @@ export async function logInWith(provider: string): Promise<void> {
 export async function logOut(): Promise<void> {
   await post('logout');
   localStorage.removeItem(proofKey);
-  endSession('');
+  showLogin('');
 }
 
 /** Postpones the end of an idle session. */

@@ -6,7 +6,8 @@
  *
  * A VIEW is a path, and steps after `::`, each of which is `click=TEXT`, `press=KEY`, `type=TEXT`, `wait=MS` or `see=TEXT`:
  * '/services/shop_web::click=Scale'. The options are --dark, --phone, --full (the whole page), --axe, --role ROLE,
- * --scale FACTOR, --calm (nothing fails), --host HOST (a cluster, as for tsctl) and --out FOLDER (default build/screenshots).
+ * --scale FACTOR, --calm (nothing fails), --host HOST (a cluster, as for tsctl), --out FOLDER (default build/screenshots)
+ * and, for one view, --as FILE.
  */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -30,6 +31,7 @@ const { values: options, positionals: views } = parseArgs({
   options: {
     ...{ dark: flag, phone: flag, full: flag, axe: flag, calm: flag },
     role: { type: 'string' },
+    as: { type: 'string' },
     host: { type: 'string' },
     scale: { type: 'string', default: '1' },
     out: { type: 'string', default: join(build, 'screenshots') },
@@ -73,7 +75,7 @@ async function shoot(tab: Tab, view: string): Promise<void> {
   await tab.page.waitForTimeout(600);
   const words = [view.slice(0, 60), options.role, options.dark && 'dark', options.phone && 'phone'];
   const name = words.filter(Boolean).join(' ').replaceAll(/\W+/g, '-').replaceAll(/^-|-$/g, '');
-  const file = resolve(options.out, `${name || 'overview'}.png`);
+  const file = options.as ?? resolve(options.out, `${name || 'overview'}.png`);
   await tab.page.screenshot({ path: file, fullPage: options.full });
   if (options.axe) await tab.audit();
   console.log([file, ...tab.problems].join('\n  '));
