@@ -13,6 +13,8 @@ export interface ShippedLine extends LogRecord {
 }
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+// oxlint-disable-next-line no-restricted-globals -- It formats a given time, and reads no clock.
+const timeText = (atMs: number): string => new Date(atMs).toISOString();
 const streamName = (stream: LogStream): string =>
   stream === LogStream.STDERR ? 'stderr' : 'stdout';
 
@@ -20,7 +22,7 @@ const streamName = (stream: LogStream): string =>
 export function jsonLine(line: ShippedLine): string {
   const { origin } = line;
   return JSON.stringify({
-    time: new Date(line.atMs).toISOString(),
+    time: timeText(line.atMs),
     message: decoder.decode(line.line),
     stream: streamName(line.stream),
     service: origin?.serviceName,
@@ -48,7 +50,7 @@ const field = (text: string | undefined, lengthMax: number): string =>
 export function syslogMessage(line: ShippedLine): string {
   return [
     `<${priorityOf(line.stream)}>1`,
-    new Date(line.atMs).toISOString(),
+    timeText(line.atMs),
     field(line.node, 255),
     field(line.origin?.serviceName, 48),
     field(line.taskId, 128),

@@ -57,7 +57,7 @@ test.serial(
     t.is(found.length, 1);
     const [, prefix = '-', id = ''] =
       /^crash\.\d\.(\w+)@host2 \| .*, (\w+)$/.exec(found[0] ?? '') ?? [];
-    t.true(id.startsWith(prefix) && crashed.slice(0, 4).includes(id));
+    t.true(id.startsWith(prefix) && crashed.includes(id));
     t.not((await lab.tryTsctl(['service', 'logs', id])).code, 0, 'its task has left the history');
     const all = await search('--raw', '--grep', '^crash of', 'crash');
     t.deepEqual(

@@ -31,9 +31,9 @@ export const command: CommandModule = {
       )
       .argument('<NAME>', 'name of the drain')
       .option('--url <url>', 'address of the receiver')
-      .option('--url-file <path>', 'read an address that holds a secret from a file; - = stdin')
-      .option('--header-file <path>', "HTTP headers, one 'NAME: VALUE' a line; - = stdin")
-      .option('--ca-file <path>', "certificates to trust instead of the system's")
+      .option('--url-file <file>', 'read an address that holds a secret from a file; - = stdin')
+      .option('--header-file <file>', "HTTP headers, one 'NAME: VALUE' a line; - = stdin")
+      .option('--ca-file <file>', "certificates to trust instead of the system's")
       .option('--replace', 'replace the drain of this name, and keep the lines that wait for it');
     addExamples(command, [
       'tsctl log-drain create central --url syslog+tls://logs.example.com:6514',

@@ -1,7 +1,7 @@
 /** Retention, searches and drains of a node, on real log files. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -16,7 +16,7 @@ import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
 import type { Clock } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { KeptLog, LogDrain, LogOptions, LogOrigin, LogRetention, LogSettings } from '#proto';
-import { LogStream, SessionInfo, WorkLogs } from '#proto';
+import { LogStream, SessionInfo, TaskState, WorkLogs } from '#proto';
 import type { WorkUp } from '#proto';
 import { jsonLine, syslogMessage } from '#agent/logs/drain-formats';
 import type { ShippedLine } from '#agent/logs/drain-formats';
@@ -28,6 +28,7 @@ import type { ContainerLog } from '#agent/logs/plan-retention';
 import { streamLogs } from '#agent/requests/logs';
 import type { RequestContext } from '#agent/requests/request-context';
 import { ContainerLogs } from '#agent/runtime/containerd/logs/logs-io';
+import { AgentWorld, assigned } from '#test/_support/agent-world';
 import { makeCertificate } from '#test/_support/certificates';
 import { poll } from '#test/_support/poll';
 
@@ -240,6 +241,27 @@ test('the limits survive a restart, and no log is removed before they are known'
   t.deepEqual(await node.read({}), ['b']);
   await node.logs.clear();
   t.deepEqual(node.files.files(), []);
+});
+
+test('the log of a task that an older agent started is kept when the task is removed', async (t) => {
+  const world = new AgentWorld();
+  await world.begin();
+  const labels = { 'com.docker.stack.namespace': 'shop' };
+  world.manager.assign([assigned('t1', { serviceId: 's1', serviceName: 'web', slot: 3, labels })]);
+  await world.reaches('t1', TaskState.RUNNING);
+  const folder = mkdtempSync(join(tmpdir(), 'tessera-logs-'));
+  writeFileSync(join(folder, 't1.main.out'), 'old\n');
+  const logStore = new ContainerLogs({ folder, clock: world.clock, log: silentLogger });
+  logStore.start();
+  t.teardown(() => logStore.stop().then(() => rmSync(folder, { recursive: true })));
+  Object.assign(world.runtime, { logStore });
+  await world.crash();
+  world.manager.assign([], ['t1']);
+  await world.until('the task is forgotten', () => world.agent.tasks().length === 0);
+  t.like(logStore.kept.get('t1.main'), {
+    origin: { serviceId: 's1', serviceName: 'web', stack: 'shop', slot: 3 },
+  });
+  t.truthy(logStore.loadState()?.retention, 'managers without settings mean the defaults');
 });
 
 const flood = `${'x'.repeat(1_023)}\n`.repeat(512);
