@@ -139,7 +139,10 @@ test('a failed deployment names the service, and shows its last output', async (
   )
     .on(ControlService.getTask, () => GetTaskResponse.create({ task: aTask(TaskState.FAILED) }))
     .on(ControlService.serviceLogs, () => [
-      LogChunk.create({ taskId: 'task1', line: Buffer.from('no database at db:5432') }),
+      LogChunk.create({
+        taskId: 'task1',
+        line: Buffer.from('\u001b[1;31mno\u001b[0m database at db:5432'),
+      }),
     ]);
   const { code, err, out } = await tsctl(daemon, [
     ...['stack', 'up', '--resolve-image', 'never', '-c', join(folder, 'compose.yaml'), 'shop'],
