@@ -149,6 +149,8 @@ test('problems are the alerts, worst first, and what is unwell without an alert'
     alert('silenced', 'a', { ...critical, silencedUntilMs: 1 }),
     alert('consequence', 'b', { ...critical, state: AlertState.INHIBITED }),
     alert('warning', 'id-web'),
+    alert('repetition', 'id-web', { state: AlertState.INHIBITED }),
+    alert('only starting', 'c', { kind: 'too-few-replicas', state: AlertState.PENDING }),
     alert('over', 'id-db', { state: AlertState.RESOLVED }),
   ];
   const degraded = ServiceSummary.create({ desired: 2, running: 1, ...failedAt(2000) });

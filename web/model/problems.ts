@@ -77,13 +77,30 @@ function ofNode({ name, node, state }: NodeRow): Problem {
   };
 }
 
+/** Tasks are also missing for a moment during every update, and a service that crashes need not be listed twice. */
+function worthShowing(alerts: readonly Alert[], services: readonly ServiceRow[]): Alert[] {
+  const { FIRING, INHIBITED, PENDING } = AlertState;
+  const unwell = new Set(
+    services.filter(({ state }) => needsAttention(state.tone)).map(({ service }) => service.id),
+  );
+  const held = alerts.filter(({ state, kind, object }) =>
+    state === PENDING || state === INHIBITED
+      ? kind !== 'too-few-replicas' || unwell.has(object?.id ?? '')
+      : state === FIRING,
+  );
+  const explained = new Set(
+    held.filter(({ state }) => state !== INHIBITED).map(({ object }) => object?.id),
+  );
+  return held.filter(({ state, object }) => state !== INHIBITED || !explained.has(object?.id));
+}
+
 /** Worst first, and causes before their consequences. The page thus never looks well beside a red row. */
 export function problemsOf(
   alerts: readonly Alert[],
   services: readonly ServiceRow[],
   nodes: readonly NodeRow[],
 ): Problem[] {
-  const open = alerts.filter(({ state }) => state !== AlertState.RESOLVED).map(ofAlert);
+  const open = worthShowing(alerts, services).map(ofAlert);
   const reported = new Set(open.map(({ object }) => object.id));
   const others = [
     ...nodes.filter(({ state }) => needsAttention(state.tone)).map(ofNode),

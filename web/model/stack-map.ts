@@ -30,7 +30,7 @@ export interface StackMap {
 }
 
 const gap = 16;
-/** Boxes without edges fill rows of at least this many. */
+/** With fewer columns, the boxes would be needlessly wide. */
 const columnsMin = 4;
 
 /** A box, or the gap that an edge needs to pass a column. */
@@ -80,8 +80,8 @@ function columnsOf(
   return columns;
 }
 
-/** Centres each column, with every cell in the order of those that point to it. Returns the height. */
-function stackCells(cells: readonly Cell[]): number {
+/** Stacks the cells of each column, in the order of those that point to it. Returns the height. */
+function stackCells(cells: readonly Cell[], isCentred: boolean): number {
   const columns = [...Map.groupBy(cells, ({ column }) => column)].sort(([a], [b]) => a - b);
   const heightOf = (own: readonly Cell[]): number =>
     own.reduce((sum, { height }) => sum + height + gap, -gap);
@@ -91,7 +91,7 @@ function stackCells(cells: readonly Cell[]): number {
       ? height
       : before.reduce((sum, one) => sum + middleOf(one), 0) / before.length;
   for (const [, own] of columns) {
-    let top = (height - heightOf(own)) / 2;
+    let top = isCentred ? (height - heightOf(own)) / 2 : 0;
     for (const cell of own.sort((a, b) => pull(a) - pull(b))) {
       cell.top = top;
       top += cell.height + gap;
@@ -123,21 +123,23 @@ export function layOut(list: readonly MapBox[]): StackMap {
     }
     return { from, to, chain };
   });
-  let height = stackCells([...cells.values(), ...gaps.values()]);
-
-  const places = new Map<string, Place>(cells);
   const columns = Math.max(columnsMin, ...columnOf.values().map((column) => column + 1));
-  const loose = list.filter(({ key }) => !cells.has(key));
-  for (let at = 0; at < loose.length; at += columns) {
-    const row = loose.slice(at, at + columns);
-    const top = height === 0 ? 0 : height + (at === 0 ? 2 : 1) * gap;
-    for (const [column, { key }] of row.entries()) places.set(key, { column, top });
-    height = top + Math.max(...row.map((box) => box.height));
+  const filled = new Array<number>(columns).fill(0);
+  const fill = ({ column, height }: Cell): void =>
+    void (filled[column] = (filled[column] ?? 0) + height + gap);
+  for (const cell of [...cells.values(), ...gaps.values()]) fill(cell);
+  if (list.some(({ isEntry }) => isEntry)) filled[0] = Infinity;
+  // A box without edges goes where there is most room.
+  for (const { key, height } of list.filter((box) => !columnOf.has(box.key))) {
+    const cell = { height, column: filled.indexOf(Math.min(...filled)), before: [], top: 0 };
+    cells.set(key, cell);
+    fill(cell);
   }
+  const height = stackCells([...cells.values(), ...gaps.values()], links.length > 0);
   const edges = chains.map(({ from, to, chain }) => ({
     from,
     to,
     points: chain.map((cell) => ({ column: cell.column, y: middleOf(cell) })),
   }));
-  return { columns, height, places, edges };
+  return { columns, height, places: cells, edges };
 }

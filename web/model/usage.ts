@@ -10,6 +10,15 @@ export const withGaps = (column: readonly number[], factor = 1): (number | null)
 export const timesOf = ({ startMs, stepMs, steps }: GetUsageHistoryResponse): number[] =>
   Array.from({ length: steps }, (_, at) => (startMs + (at + 1) * stepMs) / 1000);
 
+/** A graph has at least this many steps, so that its first samples do not fill it. */
+const stepsMin = 18;
+
+/** The step at which graphs begin. Something that is a few minutes old would be a sliver of an hour. */
+export function firstStep({ steps, series }: GetUsageHistoryResponse): number {
+  const first = series[0]?.memoryBytes.findIndex((value) => value >= 0) ?? 0;
+  return Math.max(0, Math.min(first - 1, steps - stepsMin));
+}
+
 /** One resource of one or more nodes, in nano-CPUs or bytes. */
 export interface Load {
   readonly capacity: number;

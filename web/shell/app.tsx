@@ -1,14 +1,16 @@
 /** The whole page: the login, or the navigation around the current view. */
+import { useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { ControlService } from '#proto';
 import type { WhoAmIResponse } from '#proto';
 import { call, session, status, useQuery } from '../api/index.ts';
 import { ageText, sentence } from '../model/format.ts';
-import { alerts } from '../ui/cluster.ts';
+import { alerts, openProblems } from '../ui/cluster.ts';
 import { Overlays, closeDialog, openDialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { path } from '../ui/location.ts';
+import { pageTitle } from '../ui/page.tsx';
 import { nowMs } from '../ui/text.tsx';
 import { Connecting, Login } from './gate.tsx';
 import { Outlet } from './outlet.tsx';
@@ -71,6 +73,13 @@ function Shell({ me }: { readonly me: WhoAmIResponse }): JSX.Element {
     if (document.activeElement?.closest('.tabs') === null)
       main.current?.focus({ preventScroll: true });
   }, [path.value]);
+  // A tab in the background still shows that something is wrong.
+  useSignalEffect(() => {
+    const { count } = openProblems.value;
+    const prefix = status.value.kind === 'stale' ? '(stale) ' : count > 0 ? `(${count}) ` : '';
+    document.title = `${prefix}${pageTitle.value} · Tessera`;
+    return () => void (document.title = 'Tessera');
+  });
   const current = status.value;
   return (
     <div class={current.kind === 'stale' ? 'shell is-stale' : 'shell'}>

@@ -3,10 +3,10 @@ import type { JSX } from 'preact';
 import { Fragment } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { messageOf } from '#lib';
-import { RoleNames } from '#proto';
+import { ControlService, RoleNames } from '#proto';
 import type { WhoAmIResponse } from '#proto';
-import { logOut } from '../api/index.ts';
-import { problems } from '../ui/cluster.ts';
+import { call, logOut, useQuery } from '../api/index.ts';
+import { openProblems } from '../ui/cluster.ts';
 import { openDialog, toast } from '../ui/dialog.tsx';
 import { Icon, Logo } from '../ui/icon.tsx';
 import { path } from '../ui/location.ts';
@@ -15,13 +15,22 @@ import { navigation, sectionOf } from './routes.ts';
 import { toggleTheme } from '../ui/theme.ts';
 
 function ProblemCount(): JSX.Element | null {
-  const open = problems.value.filter(({ isSilenced }) => !isSilenced);
-  if (open.length === 0) return null;
-  const tone = open.some((one) => one.tone === 'bad') ? 'bad' : 'warn';
+  const { count, tone } = openProblems.value;
+  if (count === 0) return null;
   return (
     <span class={`count push tone-${tone}`}>
-      {open.length}
+      {count}
       <span class="visually-hidden"> problems</span>
+    </span>
+  );
+}
+
+/** So that nobody drains a node of the wrong cluster. */
+function ClusterName(): JSX.Element | null {
+  const name = useQuery(() => call(ControlService.getCluster), []).data?.cluster?.spec?.name;
+  return name === undefined || name === 'default' ? null : (
+    <span class="tag clip" title={name}>
+      {name}
     </span>
   );
 }
@@ -73,6 +82,7 @@ export function Sidebar({ me }: { readonly me: WhoAmIResponse }): JSX.Element {
       <a class="brand" href="/">
         <Logo />
         Tessera
+        <ClusterName />
       </a>
       <button
         type="button"

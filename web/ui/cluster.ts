@@ -5,6 +5,7 @@ import { live } from '../api/index.ts';
 import type { Query } from '../api/index.ts';
 import { nodeRows, serviceRows, stackRows } from '../model/cluster.ts';
 import { problemsOf } from '../model/problems.ts';
+import type { Tone } from '../model/tone.ts';
 
 export const services = computed(() =>
   serviceRows(live.services.value.values(), live.serviceSummaries.value),
@@ -22,3 +23,10 @@ export const alerts = signal<Query<readonly Alert[]>>({ data: undefined, error: 
 export const problems = computed(() =>
   problemsOf(alerts.value.data ?? [], services.value, nodes.value),
 );
+
+/** The problems that nobody has silenced, for counters. */
+export const openProblems = computed(() => {
+  const open = problems.value.filter(({ isSilenced }) => !isSilenced);
+  const tone: Tone = open.some((one) => one.tone === 'bad') ? 'bad' : 'warn';
+  return { count: open.length, tone };
+});

@@ -1,4 +1,5 @@
 /** The parts that a view is laid out with. */
+import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { Fragment } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -8,8 +9,10 @@ export interface Link {
   readonly href: string;
 }
 
+/** The shell puts it into the title of the browser's tab. */
+export const pageTitle = signal('');
+
 interface PageProps {
-  /** Also the title of the browser's tab. */
   readonly title: string;
   /** The views above this one. */
   readonly crumbs?: readonly Link[];
@@ -26,7 +29,7 @@ interface PageProps {
 export function Page(props: PageProps): JSX.Element {
   const { title, crumbs, summary } = props;
   useEffect(() => {
-    document.title = `${title} · Tessera`;
+    pageTitle.value = title;
   }, [title]);
   return (
     <div class={props.isFull === true ? 'page is-full' : 'page'}>

@@ -112,12 +112,7 @@ export function NodeActions({ row }: Props): JSX.Element {
         <Action label="Uncordon" icon="play" verdict={verdict} dialog={uncordon} />
       )}
       {availability !== Availability.DRAIN && (
-        <Action
-          label="Drain"
-          icon="download"
-          verdict={verdict}
-          dialog={<DrainDialog row={row} />}
-        />
+        <Action label="Drain" icon="drain" verdict={verdict} dialog={<DrainDialog row={row} />} />
       )}
     </>
   );

@@ -1,10 +1,17 @@
 /** The result of a simulation: what would move, what would wait, and how full the nodes would be. */
 import type { JSX } from 'preact';
 import { ControlService } from '#proto';
-import type { NodeUse, SimulateResponse, SimulatedMove, SimulationStep } from '#proto';
+import type {
+  NodeUse,
+  SimulateResponse,
+  SimulatedMove,
+  SimulatedWait,
+  SimulationStep,
+} from '#proto';
 import { call, useQuery } from '../../api/index.ts';
 import { counted, percentText } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
+import { services } from '../../ui/cluster.ts';
 import { Bar } from '../../ui/meters.tsx';
 import { Notice } from '../../ui/status.tsx';
 import { Table } from '../../ui/table.tsx';
@@ -25,7 +32,14 @@ export function Outcome({
 }: {
   readonly result: SimulateResponse;
 }): JSX.Element {
-  const waiting = waits.reduce((sum, { count }) => sum + count, 0);
+  // The result also has the tasks that wait today, whatever happens to the node.
+  const pendingNow = new Map(
+    services.value.map(({ name, summary }) => [name, summary?.pending ?? 0]),
+  );
+  const added = ({ serviceName, count }: SimulatedWait): number =>
+    Math.max(0, count - (pendingNow.get(serviceName) ?? 0));
+  const waiting = waits.reduce((sum, wait) => sum + added(wait), 0);
+  const already = waits.filter((wait) => added(wait) === 0).map(({ serviceName }) => serviceName);
   const moves =
     moveCount === 0
       ? 'No task would move.'
@@ -35,10 +49,10 @@ export function Outcome({
       ? `${counted(waiting, 'task')} would have no node`
       : notes.length > 0
         ? 'There would be side effects'
-        : 'Every task would have a node';
+        : 'The other nodes have room for the tasks';
   return (
     <Notice tone={waiting > 0 ? 'bad' : notes.length > 0 ? 'warn' : 'ok'} title={title}>
-      {waits.map(({ serviceName, count, summary }) => (
+      {waits.filter(added).map(({ serviceName, count, summary }) => (
         <p>
           <a href={paths.service(serviceName)}>{serviceName}</a> ({counted(count, 'task')}):{' '}
           <Message text={summary} />
@@ -49,7 +63,11 @@ export function Outcome({
           <Message text={note} />.
         </p>
       ))}
-      <p>{moves}</p>
+      <p>
+        {moves}
+        {already.length > 0 &&
+          ` Tasks of ${already.join(', ')} have no node now, and would still have none.`}
+      </p>
     </Notice>
   );
 }

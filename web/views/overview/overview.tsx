@@ -12,9 +12,9 @@ import { rankOf } from '../../model/tone.ts';
 import type { State } from '../../model/tone.ts';
 import { loadsOf } from '../../model/usage.ts';
 import { ActionLink } from '../../ui/action.tsx';
-import { alerts, nodes, problems, services, stacks } from '../../ui/cluster.ts';
+import { alerts, nodes, openProblems, problems, services, stacks } from '../../ui/cluster.ts';
 import { Icon } from '../../ui/icon.tsx';
-import { Meter } from '../../ui/meters.tsx';
+import { Bar, Meter } from '../../ui/meters.tsx';
 import { Page, Section } from '../../ui/page.tsx';
 import { Empty } from '../../ui/states.tsx';
 import { Notice, Status } from '../../ui/status.tsx';
@@ -30,12 +30,8 @@ const managersPeriodMs = 10_000;
 
 /** Says "well" only if it knows. */
 function verdict(): State {
-  const open = problems.value.filter(({ isSilenced }) => !isSilenced);
-  if (open.length > 0)
-    return {
-      tone: open.some(({ tone }) => tone === 'bad') ? 'bad' : 'warn',
-      text: counted(open.length, 'problem'),
-    };
+  const { count, tone } = openProblems.value;
+  if (count > 0) return { tone, text: counted(count, 'problem') };
   if (status.value.kind !== 'live' || alerts.value.error !== undefined)
     return { tone: 'idle', text: 'State unknown' };
   if (alerts.value.data === undefined) return { tone: 'idle', text: 'Checking' };
@@ -80,17 +76,19 @@ function Figures(): JSX.Element {
   const ready = nodes.value.filter(({ node }) => node.status?.state === NodeState.READY);
   const { cpu, memory } = loadsOf(ready, useLatest());
   const lasting = services.value.filter(({ service }) => !isJob(service));
-  const sum = (field: 'running' | 'desired'): string =>
-    numberText(lasting.reduce((total, { summary }) => total + (summary?.[field] ?? 0), 0));
+  const sum = (field: 'running' | 'desired'): number =>
+    lasting.reduce((total, { summary }) => total + (summary?.[field] ?? 0), 0);
+  const [running, desired] = [sum('running'), sum('desired')];
   const jobs = services.value.length - lasting.length;
   return (
     <div class="figures">
       <Figure
         title="Tasks"
         href="/services"
-        value={sum('running')}
-        unit={`of ${sum('desired')} running`}
+        value={numberText(running)}
+        unit={`of ${numberText(desired)} running`}
       >
+        <Bar part={running} whole={desired} tone="ok" />
         {counted(lasting.length, 'service')}
         {jobs > 0 && `, ${counted(jobs, 'job')}`}
       </Figure>
@@ -100,6 +98,7 @@ function Figures(): JSX.Element {
         value={numberText(ready.length)}
         unit={`of ${numberText(nodes.value.length)} ready`}
       >
+        <Bar part={ready.length} whole={nodes.value.length} tone="ok" />
         <Managers />
       </Figure>
       <Figure

@@ -37,7 +37,7 @@ function Item({
           <span class="muted small push">
             <span class="toned">{tone === 'bad' ? 'Critical' : 'Warning'}</span>
             {isSilenced && ' · silenced'}
-            {isConsequence && ' · follows from another problem'}
+
             {sinceMs > 0 && (
               <>
                 {' '}
@@ -56,7 +56,7 @@ function Item({
           <Facts
             facts={{
               Cause: cause && <Message text={cause} />,
-              Remedy: remedy && <Message text={remedy} />,
+              Remedy: !isConsequence && remedy && <Message text={remedy} />,
             }}
           />
         )}

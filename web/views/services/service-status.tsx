@@ -13,7 +13,7 @@ import { problems } from '../../ui/cluster.ts';
 import { Choice } from '../../ui/controls.tsx';
 import { query } from '../../ui/location.ts';
 import { Section } from '../../ui/page.tsx';
-import { Empty, Loaded } from '../../ui/states.tsx';
+import { Loaded } from '../../ui/states.tsx';
 import { Notice } from '../../ui/status.tsx';
 import { Message, Time } from '../../ui/text.tsx';
 import { ProblemList } from '../overview/problem-list.tsx';
@@ -107,15 +107,15 @@ function Slots({
 function Tasks({ tasks }: { readonly tasks: readonly Task[] }): JSX.Element {
   const current = tasks.filter((task) => !hasEnded(task));
   const options = [
-    ['', `Current ${numberText(current.length)}`],
-    ['all', `With ended ones ${numberText(tasks.length)}`],
+    ['', `Current (${numberText(current.length)})`],
+    ['all', `All (${numberText(tasks.length)})`],
   ] as const;
   return (
     <Section title="Tasks" actions={<Choice label="Tasks" name="tasks" options={options} />}>
       <TaskTable
         of="service"
         tasks={query('tasks') === 'all' ? tasks : current}
-        empty={<Empty icon="task" title="No tasks at the moment" />}
+        empty={<p class="card padded muted">It has no tasks at the moment.</p>}
       />
     </Section>
   );

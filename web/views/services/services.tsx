@@ -49,9 +49,9 @@ export function View(): JSX.Element {
             label="Show"
             name="show"
             options={[
-              ['', `All ${numberText(all.length)}`],
-              ['problems', `With problems ${numberText(unwell.length)}`],
-              ['changing', `Changing ${numberText(changing.length)}`],
+              ['', `All (${numberText(all.length)})`],
+              ['problems', `Problems (${numberText(unwell.length)})`],
+              ['changing', `Changing (${numberText(changing.length)})`],
             ]}
           />
         </div>

@@ -15,29 +15,28 @@ function shortageText({ name, need, have, capacity }: PlacementShortage): string
   return `needs ${format(need)}, has ${format(have)} of ${format(capacity)}`;
 }
 
+function Verdict({ verdict }: { readonly verdict: NodeVerdict }): JSX.Element {
+  const { filter, reasons, shortages, scores, score, isFaulty, taskCount, serviceTaskCount } =
+    verdict;
+  const details =
+    filter === ''
+      ? [
+          scores.length > 0 && `score ${score}`,
+          `${counted(taskCount, 'task')}, ${serviceTaskCount} of this service`,
+          isFaulty && 'it keeps failing here',
+        ]
+      : shortages.map(shortageText);
+  return (
+    <>
+      <span>{filter === '' ? <Status tone="ok" text="Suitable" /> : reasons.join('; ')}</span>{' '}
+      <span class="muted small">{details.filter(Boolean).join(' · ')}</span>
+    </>
+  );
+}
+
 const columns: readonly Column<NodeVerdict>[] = [
   { title: 'Node', cell: ({ nodeId }) => <NodeLink id={nodeId} /> },
-  {
-    title: 'Verdict',
-    cell: ({ filter }) =>
-      filter === '' ? <Status tone="ok" text="Suitable" /> : <Status tone="idle" text="Rejected" />,
-  },
-  {
-    title: 'Reason',
-    cell: ({ filter, reasons, isFaulty, taskCount, serviceTaskCount }) =>
-      filter !== ''
-        ? reasons.join('; ')
-        : `${counted(taskCount, 'task')}, ${serviceTaskCount} of this service${isFaulty ? '; it keeps failing here' : ''}`,
-  },
-  {
-    title: 'Detail',
-    isWideOnly: true,
-    cell: ({ shortages, scores, score }) => (
-      <span class="muted">
-        {scores.length > 0 ? `score ${score}` : shortages.map(shortageText).join('; ')}
-      </span>
-    ),
-  },
+  { title: 'Verdict', cell: (verdict) => <Verdict verdict={verdict} /> },
 ];
 
 function Hint({

@@ -29,7 +29,7 @@ export interface ChartProps {
   readonly scale?: 'bytes' | 'count';
 }
 
-const height = 150;
+const height = 140;
 const clockText = new Intl.DateTimeFormat(undefined, { timeStyle: 'short', hourCycle: 'h23' });
 const exactText = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
 const increments = {
@@ -53,7 +53,7 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: string, family: 
     textAlign: 'right',
     textBaseline: 'bottom',
   });
-  ctx.setLineDash([2 * ratio, 3 * ratio]);
+  ctx.setLineDash([]);
   // From the right, so that the latest of several close marks keeps its label.
   let free = Infinity;
   for (const { atMs, label } of marks.toSorted((a, b) => b.atMs - a.atMs)) {
@@ -83,7 +83,7 @@ function optionsOf(
   return {
     width: host.clientWidth,
     height,
-    padding: [20, 8, 0, 0],
+    padding: [20, 16, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'usage' } },
     scales: { y: { range: (_plot, _min, max) => [0, max > 0 ? 1.1 * max : 1] } },
@@ -92,12 +92,14 @@ function optionsOf(
         ...axis,
         size: 24,
         space: 70,
+        incrs: [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => 60 * minutes),
         grid: { show: false },
         values: (_plot, ticks) => ticks.map((seconds) => clockText.format(seconds * 1000)),
       },
       {
         ...axis,
-        size: 64,
+        size: (_plot, labels) =>
+          12 + 7 * Math.max(1, ...(labels ?? []).map((label) => label.length)),
         space: 28,
         grid: { stroke: line, width: 1 },
         values: (_plot, ticks) => ticks.map(format),
@@ -168,9 +170,6 @@ export function Chart(props: ChartProps): JSX.Element {
     <figure class="card chart">
       <figcaption class="row">
         <h3>{title}</h3>
-        {pointed !== undefined && (
-          <span class="muted small">{exactText.format((times[pointed] ?? 0) * 1000)}</span>
-        )}
         <span class="row push small">
           {lines.map((one) => (
             <span class={`key tone-${one.tone}${one.isReference === true ? ' is-reference' : ''}`}>
@@ -179,6 +178,9 @@ export function Chart(props: ChartProps): JSX.Element {
           ))}
         </span>
       </figcaption>
+      {pointed !== undefined && (
+        <span class="chart-time muted small">{exactText.format((times[pointed] ?? 0) * 1000)}</span>
+      )}
       <div ref={host} role="img" aria-label={`${title} over time, at most ${format(peak)}`} />
     </figure>
   );

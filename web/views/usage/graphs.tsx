@@ -4,11 +4,11 @@ import { ControlService } from '#proto';
 import type { GetUsageHistoryResponse, Resources } from '#proto';
 import { call, useQuery } from '../../api/index.ts';
 import { counted, cpuText, memoryText } from '../../model/format.ts';
-import { timesOf, withGaps } from '../../model/usage.ts';
+import { firstStep, timesOf, withGaps } from '../../model/usage.ts';
 import { Choice } from '../../ui/controls.tsx';
 import { query } from '../../ui/location.ts';
 import { Section } from '../../ui/page.tsx';
-import { Empty, Loaded } from '../../ui/states.tsx';
+import { Loaded } from '../../ui/states.tsx';
 import type { ChartProps, Line, Mark } from './chart.tsx';
 import { samplePeriodMs } from './use-latest.ts';
 
@@ -24,7 +24,7 @@ const ranges = new Map([
 interface GraphsProps {
   readonly kind: 'refs' | 'nodeRefs';
   readonly id: string;
-  /** Drawn as a dashed line. For a service, that of one task. */
+  /** The present reservation, drawn as a dashed line. For a service, that of one task. */
   readonly reserved?: Pick<Resources, 'cpuNano' | 'memoryBytes'> | undefined;
   readonly marks?: readonly Mark[];
 }
@@ -33,17 +33,14 @@ type Graph = Omit<ChartProps, 'times' | 'marks'>;
 
 const plainText = (value: number): string => String(Number(value.toFixed(value < 10 ? 2 : 0)));
 
-function graphsOf(
-  { series: [one] }: GetUsageHistoryResponse,
-  { kind, reserved }: GraphsProps,
-): Graph[] {
+function graphsOf(history: GetUsageHistoryResponse, { kind, reserved }: GraphsProps): Graph[] {
+  const [one] = history.series;
   if (one === undefined) return [];
   const isService = kind === 'refs' && one.tasks.length > 0;
   const resource = (column: readonly number[], factor: number, amount = 0): Line[] => {
     const used: Line = { label: 'used', tone: 'busy', values: withGaps(column, factor) };
     const values = isService ? withGaps(one.tasks, amount) : column.map(() => amount);
-    const label = kind === 'refs' ? 'reserved' : 'reserved now';
-    return amount === 0 ? [used] : [used, { label, tone: 'idle', values, isReference: true }];
+    return [used, { label: 'reserved', tone: 'idle', values, isReference: true }];
   };
   const graphs: Graph[] = [
     { title: 'CPU', format: cpuText, lines: resource(one.cpus, 1e9, reserved?.cpuNano) },
@@ -73,7 +70,12 @@ function graphsOf(
       lines: [{ label: 'running', tone: 'busy', values: withGaps(one.tasks) }],
     },
   ];
-  return graphs.filter(({ lines }) => lines[0]?.values.some((value) => value !== null));
+  // A line that is 0 throughout says nothing, and a graph needs its first line.
+  const hasValues = (line: Line | undefined): boolean => line?.values.some(Boolean) === true;
+  const cut = (line: Line): Line => ({ ...line, values: line.values.slice(firstStep(history)) });
+  return graphs
+    .filter(({ lines }) => hasValues(lines[0]))
+    .map((graph) => ({ ...graph, lines: graph.lines.filter(hasValues).map(cut) }));
 }
 
 export function Graphs(props: GraphsProps): JSX.Element {
@@ -84,7 +86,7 @@ export function Graphs(props: GraphsProps): JSX.Element {
       call(ControlService.getUsageHistory, request, { signal }),
       import('./chart.tsx'),
     ]);
-    return { history, times: timesOf(history), Chart };
+    return { history, times: timesOf(history).slice(firstStep(history)), Chart };
   };
   const usage = useQuery(read, [props.id, durationMs], { everyMs: samplePeriodMs });
   const silent = Object.keys(usage.data?.history.errors ?? {});
@@ -103,11 +105,10 @@ export function Graphs(props: GraphsProps): JSX.Element {
           const graphs = graphsOf(history, props);
           if (graphs.length === 0)
             return (
-              <Empty
-                icon="overview"
-                title="No samples in this time"
-                text="Nodes measure what runs on them every 10 seconds, and keep the samples for a day."
-              />
+              <p class="card padded muted">
+                Nothing has run in this time, or its first sample is still to come. Nodes take one
+                every 10 seconds, and keep them for a day.
+              </p>
             );
           return (
             <div class="charts">
