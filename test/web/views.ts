@@ -8,7 +8,7 @@ import { Tab, launchBrowser } from '../_support/dashboard/browser.ts';
 import { poll } from '../_support/poll.ts';
 import { SimulatedLab } from '../_support/simulated-lab.ts';
 
-test('long: services, stacks and nodes are found and changed with the commands that the page shows', async (t) => {
+test('services, stacks and nodes are found and changed with the commands that the page shows', async (t) => {
   t.timeout(600_000);
   const lab = await SimulatedLab.up(2);
   t.teardown(() => lab.close());

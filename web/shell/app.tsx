@@ -21,7 +21,7 @@ const alertsPeriodMs = 2000;
 
 /** Alerts are not part of the live store, and several views show them. */
 function AlertFeed(): null {
-  const read = async () => (await call(ControlService.whoAmI), []);
+  const read = async () => (await call(ControlService.listAlerts)).alerts;
   const { data, error } = useQuery(read, [], { everyMs: alertsPeriodMs });
   useEffect(() => {
     alerts.value = { data, error };
