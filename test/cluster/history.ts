@@ -54,5 +54,6 @@ test('long: events and the last output outlive the node, the leader and a restar
   await expectAll('host3');
 
   await lab.tsctl(['node', 'rm', '--force', 'host4']);
+  t.regex(await lab.tsctl(['service', 'logs', '--grep', 'cr.sh', 'web']), /^.*started crash\n$/);
   t.regex(await lab.tsctl(['service', 'logs', '--tail', '1', 'web']), /^web\.1\S+ +\| exited 3\n$/);
 });

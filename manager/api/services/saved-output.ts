@@ -1,17 +1,19 @@
 /** Adds to a service's logs what the managers have saved of failed tasks whose node cannot answer. */
-import { LogOrigin, NodeState } from '#proto';
+import { LogOrigin, NodeState, compileLogFilter } from '#proto';
 import type { LogChunk, LogOptions, TaskOutput } from '#proto';
 import { stackLabel } from '#scheduler';
-import { linearExpression } from '#spec/chart/functions/expressions';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlOptions } from '../options.ts';
 
 /** The chunks that a node would send for these options. */
-function selected(chunks: readonly LogChunk[], log: LogOptions): readonly LogChunk[] {
-  const expression = log.grep === '' ? undefined : linearExpression(log.grep);
+async function selected(
+  chunks: readonly LogChunk[],
+  log: LogOptions,
+): Promise<readonly LogChunk[]> {
+  const isMatch = await compileLogFilter(log);
   const matching = chunks
     .filter(({ atMs }) => atMs >= log.sinceMs && atMs < (log.untilMs || Infinity))
-    .filter(({ line }) => expression?.test(new TextDecoder().decode(line)) ?? true);
+    .filter(({ line }) => isMatch(line));
   const positions = log.positions.filter(({ taskId }) => taskId === chunks[0]?.taskId);
   return matching
     .slice(Math.max(0, matching.length - (log.tail ?? Infinity)))
@@ -50,7 +52,7 @@ export async function* withSavedOutputs(
       if (!isLost(output.nodeId)) continue;
       unsent.delete(output.taskId);
       const origin = store.view((tx) => originOf(tx, output));
-      const lines = selected((await history?.outputs.lines(output.taskId)) ?? [], log);
+      const lines = await selected((await history?.outputs.lines(output.taskId)) ?? [], log);
       if (lines.length > 0) sent.add(output.taskId);
       for (const chunk of lines) yield { ...chunk, origin };
     }

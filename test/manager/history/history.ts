@@ -2,7 +2,7 @@ import test from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import type { Clock } from '#lib';
 import { EventGapReason, ListEventsRequest, LogChunk, NodeRole, Role } from '#proto';
-import { TaskOutput, TaskState, TaskStatus } from '#proto';
+import { Alert, AlertState, TaskOutput, TaskState, TaskStatus } from '#proto';
 import type { Caller, EventGap, ListEventsResponse, RecordedEvent } from '#proto';
 import type { Manager } from '#manager';
 import { History, readEventPage } from '#manager/history/index';
@@ -187,6 +187,10 @@ test('a role sees the past events of its stacks only, and a viewer no output', a
   await store.update((tx) => {
     const status = TaskStatus.create({ state: TaskState.FAILED, error: 'preempted by b_web.1' });
     for (const task of [...tx.list('task')]) tx.update('task', { ...task, status });
+    for (const stack of ['a', 'b']) {
+      const fields = { stack, state: AlertState.FIRING, summary: `${stack}_web fails` };
+      tx.create('alert', Alert.create({ id: stack, ...fields }));
+    }
   });
   for (const ref of ['a_web', 'b_web']) await world.must(root, 'removeService', { ref });
   const seenBy = async (caller: Caller): Promise<string> => {
@@ -196,6 +200,7 @@ test('a role sees the past events of its stacks only, and a viewer no output', a
   const viewer = await world.caller(aGrant(Role.VIEWER, 'a'));
   t.regex(await seenBy(root), /b_key.*preempted by b_web/);
   t.regex(await seenBy(world.ann), /"w1".*a_web.*preempted by/);
+  t.regex(await seenBy(world.ann), /"firing".*a_web fails/);
   t.notRegex(await seenBy(world.ann), /\bb_/);
   t.regex(await seenBy(viewer), /"failed".*need the role operator/);
   t.notRegex(await seenBy(viewer), /\bb_|preempted/);
