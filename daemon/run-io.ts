@@ -15,6 +15,7 @@ import { splitHostPort } from './options/addresses.ts';
 import { Daemon } from './daemon.ts';
 import type { DaemonOptions } from './daemon.ts';
 import { addressTowards, hostAddresses } from './options/host-addresses-io.ts';
+import { DockerSocket, lazyDockerApi } from './api/docker-socket-io.ts';
 import { MetricsServer } from './api/metrics-server-io.ts';
 import { warningText } from './api/node-info.ts';
 import { requestCertificate } from './tls/certificate-requests-io.ts';
@@ -71,8 +72,10 @@ export async function run(parts: RunOptions): Promise<Running> {
   };
   // Read each time: the host name may change while the daemon runs.
   const hostname = (): string => options.hostname || (parts.systemHostname ?? systemHostname)();
-  const daemon = new Daemon({
+  const dockerApi = lazyDockerApi(parts);
+  const daemon: Daemon = new Daemon({
     ...parts,
+    hostProblems: () => [...(parts.hostProblems?.() ?? []), ...docker.problems],
     files,
     get hostname() {
       return hostname();
@@ -101,21 +104,24 @@ export async function run(parts: RunOptions): Promise<Running> {
     },
   });
   const http = openHttp(options.metricsAddress, metrics, daemon);
-  const local = new LocalServer({
+  const served = {
     ...parts,
-    runDirectory: options.runDirectory,
     group: options.socketGroup,
     local: daemon.handlers(),
     control: daemon.control(),
-  });
+  };
+  const local = new LocalServer({ ...served, runDirectory: options.runDirectory });
+  const docker = new DockerSocket({ ...served, path: options.dockerSocket, dockerApi });
   try {
     const httpPort = (await http?.listen()) ?? 0;
     await local.listen();
+    await docker.listen();
     log.info('tesserad started', { version, pid: process.pid, httpPort });
     const starting = daemon.start();
     const stop = async (): Promise<void> => {
       await daemon.stop();
       await starting;
+      await docker.close();
       await local.close();
       await http?.close();
       unlock();

@@ -35,7 +35,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   spec: ['lib', 'proto'],
   client: ['lib', 'proto', 'spec'],
   manager: ['lib', 'proto', 'raft', 'scheduler', 'spec'],
-  gateway: ['lib', 'proto'],
+  gateway: ['lib', 'archive', 'proto', 'spec', 'client'],
   agent: ['lib', 'archive', 'proto', 'spec'],
   cli: ['lib', 'archive', 'proto', 'spec', 'client', 'gateway'],
   web: ['lib', 'proto', 'spec', 'client'],
@@ -48,6 +48,7 @@ const entryPoints = [
   // Libraries of single files, so that a command loads only what it uses.
   /^#(?:spec|client|cli)\//,
   /^#proto\/(?:rpc|containerd|serve-io|backup-io|node-stream-io|client-link-io|port-probe-io)$/,
+  /^#gateway\/docker\/index$/,
   /^raft-ts\/node$/,
 ];
 /** Additional entry points for the composition root, which wires the adapters together. */

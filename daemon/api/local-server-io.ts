@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { chmod, mkdir, rename, rm } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ClusterError, messageOf, sleep } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';
 import { makeFolders } from '#lib/folders-io';
@@ -62,25 +62,7 @@ export class LocalServer {
         'FAILED_PRECONDITION',
         `another tesserad is listening on ${this.#path}: stop it first, or choose another --run-dir and --data-dir`,
       );
-    // Created in a directory of mode 0700 and moved after chmod, so that it is never accessible to others.
-    const hidden = join(this.#directory, `.private-${process.pid}`);
-    await rm(hidden, { recursive: true, force: true });
-    await mkdir(hidden, { mode: 0o700 });
-    const path = join(hidden, socketName);
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', (error) =>
-        reject(
-          new ClusterError('FAILED_PRECONDITION', `${this.#path}: ${messageOf(error)}`, {
-            cause: error,
-          }),
-        ),
-      );
-      this.#server.listen(path, () => resolve());
-    });
-    await chmod(path, 0o600);
-    if (this.#group !== undefined) await shareSocket(path, this.#group, this.#log);
-    await rename(path, this.#path);
-    await rm(hidden, { recursive: true, force: true });
+    await listenPrivately(this.#server, this.#path, this.#group, this.#log);
   }
 
   async close(): Promise<void> {
@@ -92,7 +74,37 @@ export class LocalServer {
   }
 }
 
-function isAnswering(path: string): Promise<boolean> {
+/** The socket is created in a directory of mode 0700 and moved after chmod, so that it is never accessible to others. */
+export async function listenPrivately(
+  server: Server,
+  finalPath: string,
+  group: string | undefined,
+  log: Logger,
+): Promise<void> {
+  const hidden = join(dirname(finalPath), `.private-${process.pid}`);
+  await rm(hidden, { recursive: true, force: true });
+  await mkdir(hidden, { mode: 0o700 });
+  const path = join(hidden, socketName);
+  try {
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', (error) =>
+        reject(
+          new ClusterError('FAILED_PRECONDITION', `${finalPath}: ${messageOf(error)}`, {
+            cause: error,
+          }),
+        ),
+      );
+      server.listen(path, () => resolve());
+    });
+    await chmod(path, 0o600);
+    if (group !== undefined) await shareSocket(path, group, log);
+    await rename(path, finalPath);
+  } finally {
+    await rm(hidden, { recursive: true, force: true });
+  }
+}
+
+export function isAnswering(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
     socket.once('connect', () => {

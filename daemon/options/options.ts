@@ -14,6 +14,8 @@ export interface Options {
   readonly runDirectory: string;
   /** Its members may use the local socket, if it exists; undefined = only root. */
   readonly socketGroup: string | undefined;
+  /** Path of the socket for Docker's clients; undefined = none. */
+  readonly dockerSocket: string | undefined;
   readonly containerdSocket: string;
   readonly containerdNamespace: string;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
@@ -85,6 +87,11 @@ const infos: Readonly<Record<string, OptionInfo>> = {
     value: 'NAME',
     standard: 'tessera',
     help: "group whose members may use the local socket as admins, or 'none'",
+  },
+  'docker-socket': {
+    value: 'PATH',
+    standard: '',
+    help: "socket for Docker's clients, or 'none'; default docker.sock in --run-dir",
   },
   containerd: {
     value: 'SOCKET',
@@ -241,6 +248,7 @@ export function resolveOptions(flags: Given, file: Given, env: Env = {}): Option
       text('socket-group') === 'none'
         ? undefined
         : matching('socket-group', text('socket-group'), /^\w[\w.@-]*$/, "a group name or 'none'"),
+    dockerSocket: dockerSocket(text('docker-socket') || `${text('run-dir')}/docker.sock`),
     containerdSocket: absolute('containerd', text('containerd')),
     containerdNamespace: matching(
       'containerd-namespace',
@@ -302,6 +310,11 @@ Examples:
 
 function absolute(name: string, value: string): string {
   return matching(name, value, /^\/[^\0]*$/, 'an absolute path');
+}
+
+function dockerSocket(value: string): string | undefined {
+  if (value === 'none') return undefined;
+  return matching('docker-socket', value, /^\/[^\0]*$/, "an absolute path or 'none'");
 }
 
 function devicePaths(value: string): readonly string[] {

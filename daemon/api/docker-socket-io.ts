@@ -1,0 +1,98 @@
+/** The unix socket for Docker's clients, with the permissions of the local socket. Its code is loaded for the first client. */
+import { lstat, rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { dirname } from 'node:path';
+import type { DockerApi } from '#gateway/docker/index';
+import { messageOf } from '#lib';
+import { makeFolders } from '#lib/folders-io';
+import { HostProblemImpact } from '#proto';
+import type { HostProblem } from '#proto';
+import type { Basics } from '../interfaces.ts';
+import { isAnswering, listenPrivately } from './local-server-io.ts';
+import type { LocalServerOptions } from './local-server-io.ts';
+
+const connectionCountMax = 1000;
+
+/** Returns a function that loads the server at its first call. A daemon has one for all its sockets. */
+export function lazyDockerApi(basics: Basics): () => Promise<DockerApi> {
+  let api: DockerApi | undefined;
+  return async () => {
+    const loaded = await import('#gateway/docker/index');
+    const log = basics.log.child({ module: 'docker' });
+    return (api ??= new loaded.DockerApi({ ...basics, log }));
+  };
+}
+
+export interface DockerSocketOptions extends Omit<LocalServerOptions, 'runDirectory'> {
+  /** Undefined = no socket. */
+  readonly path: string | undefined;
+  readonly dockerApi: () => Promise<DockerApi>;
+}
+
+export class DockerSocket {
+  readonly #options: DockerSocketOptions;
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+  /** The file that this daemon has made. */
+  #inode: number | undefined;
+  #problems: readonly HostProblem[] = [];
+
+  constructor(options: DockerSocketOptions) {
+    this.#options = options;
+    this.#server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) => {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+      socket.on('error', () => socket.destroy());
+      this.#serve(socket).catch((error: unknown) => {
+        options.log.error("cannot serve Docker's API", { err: error });
+        socket.destroy();
+      });
+    });
+    this.#server.maxConnections = connectionCountMax;
+  }
+
+  /** Why there is no socket, if there should be one. */
+  get problems(): readonly HostProblem[] {
+    return this.#problems;
+  }
+
+  /** Never rejects: the node works without this socket. Only a socket that nobody listens on is replaced. */
+  async listen(): Promise<void> {
+    const { path, group, log } = this.#options;
+    if (path === undefined) return;
+    try {
+      await makeFolders(dirname(path), 0o755);
+      const existing = await lstat(path).catch(() => undefined);
+      if (existing?.isSocket() === false) throw new Error('it exists and is not a socket');
+      if (await isAnswering(path)) throw new Error('another program is listening on it');
+      await listenPrivately(this.#server, path, group, log);
+      this.#inode = (await lstat(path)).ino;
+    } catch (error) {
+      this.#server.close();
+      const reason = messageOf(error);
+      log.warn("cannot open the socket for Docker's clients", { path, reason });
+      const what = `Docker's clients cannot use ${path}: ${reason}`;
+      const remedy = "restart tesserad with another --docker-socket, or with 'none'";
+      this.#problems = [{ code: 'docker-socket', what, remedy, impact: HostProblemImpact.WARNING }];
+    }
+  }
+
+  async close(): Promise<void> {
+    const { path } = this.#options;
+    for (const socket of this.#sockets) socket.destroy();
+    if (path === undefined || this.#inode === undefined) return;
+    await new Promise((resolve) => this.#server.close(resolve));
+    // Another program may have taken the path since.
+    const existing = await lstat(path).catch(() => undefined);
+    if (existing?.ino === this.#inode) await rm(path, { force: true });
+  }
+
+  async #serve(socket: Socket): Promise<void> {
+    const api = await this.#options.dockerApi();
+    const { directConnection } = await import('#gateway/docker/index');
+    const identity = { caller: { kind: 'local' }, address: '' } as const;
+    const connection = directConnection({ ...this.#options, ...identity });
+    if (!socket.destroyed) api.serve(socket, () => ({ connection, key: 'local' }));
+  }
+}
