@@ -1,11 +1,23 @@
 /** All routes. The first that matches is used. */
 import type { Routes } from './http/route.ts';
+import { refusals } from './refusals.ts';
+import { membershipRoutes } from './swarm/membership.ts';
+import { nodeRoutes } from './swarm/nodes.ts';
+import { swarmRoutes } from './swarm/swarm.ts';
+import { eventRoutes } from './system/events.ts';
 import { systemRoutes } from './system/system.ts';
 
 /** Called once for each server. */
 export const allRoutes = (): readonly Routes[] => [
   systemRoutes,
+  eventRoutes,
+  membershipRoutes,
+  swarmRoutes,
+  nodeRoutes,
   // Services, tasks, secrets, configs, networks and volumes.
 
   // Containers and images.
+
+  // Last, so that they hide no route.
+  refusals,
 ];

@@ -86,3 +86,13 @@ export function dockerFailure(error: ClusterError): DockerFailure {
     byCode[code] ?? { status: code === 'DISK_FULL' ? 500 : (statusOf[grpcStatus] ?? 500), message }
   );
 }
+
+/** For an optional part of an answer: undefined if the caller may not make the call. */
+export async function unlessRefused<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (hasCode(error, 'PERMISSION_DENIED') || hasCode(error, 'UNIMPLEMENTED')) return undefined;
+    throw error;
+  }
+}

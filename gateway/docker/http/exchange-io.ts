@@ -13,7 +13,7 @@ import { versionMax } from './versions.ts';
 
 /** How often a connection whose input has ended is tested for a client that has left. */
 const probePeriodMs: Ms = 1_000;
-/** For the client to read the end of a hijacked stream while it is still sending. */
+/** For a client that is still sending to read the end of its answer. */
 const lingerMs: Ms = 5_000;
 
 const commonHeaders = {
@@ -111,10 +111,14 @@ export class Exchange {
       const body = Buffer.from(reply.body);
       const hasLength = ![204, 304].includes(reply.status);
       // Otherwise the rest of the body would be read, however long it is.
-      if (!this.request.complete && this.#hasBody()) response.shouldKeepAlive = false;
+      const isSending = !this.request.complete && this.#hasBody();
+      if (isSending) response.shouldKeepAlive = false;
       const length = hasLength ? { 'content-length': body.length } : {};
       response.writeHead(reply.status, { ...commonHeaders, ...length, ...reply.headers });
-      return this.#end(body);
+      if (!isSending) return this.#end(body);
+      response.write(body);
+      await this.#linger();
+      return this.#end();
     }
     const { waitsForFirst = false, errorChunk } = reply.options;
     const begin = (): void => {
@@ -135,6 +139,14 @@ export class Exchange {
   #hasBody(): boolean {
     const { headers } = this.request;
     return Number(headers['content-length']) > 0 || headers['transfer-encoding'] !== undefined;
+  }
+
+  /** A client whose write fails reports that, and not the answer. */
+  async #linger(): Promise<void> {
+    const { request, signal } = this;
+    request.on('data', () => undefined).resume();
+    const waits = [once(request, 'end', { signal }), sleep(this.#clock, lingerMs, signal)];
+    await Promise.race(waits).catch(() => undefined);
   }
 
   /** The request counts until the client has taken its answer. */
