@@ -50,8 +50,11 @@ export interface Cli {
   readSecret(prompt: string): Promise<string>;
   /** Standard streams, for attaching to a program in a task. */
   streams(): Promise<StandardStreams>;
-  /** Connects to the daemon that the global options and contexts select. Later calls return the same connection. */
-  connect(): Promise<Connection>;
+  /**
+   * Connects to the daemon that the global options and contexts select; `context` takes the place of --context. Later
+   * calls return the same connection.
+   */
+  connect(context?: string): Promise<Connection>;
   /** The daemon that a flag or a variable selects; undefined if the current context applies. */
   chosenTarget(): Target | undefined;
   /** Connects to another daemon. */

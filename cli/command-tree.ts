@@ -343,6 +343,11 @@ const contextCommands: readonly LeafCommand[] = [
     'Show detailed information on one or more contexts',
     () => import('./commands/context/inspect.ts'),
   ),
+  leaf(
+    'export',
+    'Export a context to the docker CLI',
+    () => import('./commands/context/export.ts'),
+  ),
   leaf('rm', 'Remove one or more contexts', () => import('./commands/context/rm.ts'), 'remove'),
 ];
 

@@ -69,8 +69,9 @@ function makeCli(globals: GlobalOptions): Cli {
     env,
     readSecret: async (prompt) => (await import('./secret/secret-input-io.ts')).readSecret(prompt),
     streams: async () => (await import('./exec/standard-streams-io.ts')).standardStreams(),
-    connect: () => {
-      connection ??= openGuarded(chooseTarget(globals, env, contexts), isChosen);
+    connect: (context) => {
+      const chosen = context === undefined ? globals : { ...globals, context };
+      connection ??= openGuarded(chooseTarget(chosen, env, contexts), isChosen);
       return connection;
     },
     chosenTarget: () => (isChosen ? chooseTarget(globals, env, contexts) : undefined),

@@ -5,8 +5,15 @@ import { ClusterError, messageOf } from '#lib';
 import { adviceOn } from './client-io.ts';
 import { dialGreeting } from './ssh-command.ts';
 
-/** Resolves when either side has closed. UNAVAILABLE if the socket cannot be opened. */
-export async function dialStdio(path: string, signal: AbortSignal): Promise<void> {
+/**
+ * Resolves when either side has closed. UNAVAILABLE if the socket cannot be opened. Docker's clients get no greeting, and
+ * go on reading after the end of their input.
+ */
+export async function dialStdio(
+  path: string,
+  signal: AbortSignal,
+  isDocker = false,
+): Promise<void> {
   const socket = connect({ path });
   try {
     await once(socket, 'connect', { signal });
@@ -21,10 +28,11 @@ export async function dialStdio(path: string, signal: AbortSignal): Promise<void
   const close = (): void => void socket.destroy();
   socket.on('error', close);
   signal.addEventListener('abort', close, { once: true });
-  process.stdout.write(dialGreeting);
+  if (!isDocker) process.stdout.write(dialGreeting);
   socket.pipe(process.stdout, { end: false });
   // HTTP/2 has no half-closed connections: the end of the input means that the client is gone.
-  process.stdin.on('error', close).on('end', close).pipe(socket, { end: false });
+  if (!isDocker) process.stdin.on('end', close);
+  process.stdin.on('error', close).pipe(socket, { end: isDocker });
   await closed;
   process.stdin.destroy();
 }

@@ -15,7 +15,7 @@ import { splitHostPort } from './options/addresses.ts';
 import { Daemon } from './daemon.ts';
 import type { DaemonOptions } from './daemon.ts';
 import { addressTowards, hostAddresses } from './options/host-addresses-io.ts';
-import { DockerSocket, lazyDockerApi } from './api/docker-socket-io.ts';
+import { dockerAnswerer, DockerSocket, lazyDockerApi } from './api/docker-socket-io.ts';
 import { MetricsServer } from './api/metrics-server-io.ts';
 import { warningText } from './api/node-info.ts';
 import { requestCertificate } from './tls/certificate-requests-io.ts';
@@ -60,7 +60,8 @@ export async function run(parts: RunOptions): Promise<Running> {
     ]);
     const makeManager: MakeStoredManager = (parameters) =>
       make({ ...parameters, storeName: store, etcd });
-    return (own) => new ManagerServer({ ...own, makeManager });
+    const answerDocker = dockerAnswerer(() => ({ ...served, dockerApi }));
+    return (own) => new ManagerServer({ ...own, makeManager, answerDocker });
   };
   const unlock = await lockDirectory(options.dataDirectory, parts.clock);
   const files = await DiskNodeFiles.open(options.dataDirectory, parts.random);
@@ -89,6 +90,9 @@ export async function run(parts: RunOptions): Promise<Running> {
       containerdSocket: options.containerdSocket,
       containerdNamespace: options.containerdNamespace,
       cgroupParent: options.cgroupParent,
+      get dockerSocket(): string {
+        return docker.path;
+      },
       networkNamespace: readlinkSync('/proc/self/ns/net'),
     },
     hostAddresses,
@@ -111,7 +115,11 @@ export async function run(parts: RunOptions): Promise<Running> {
     control: daemon.control(),
   };
   const local = new LocalServer({ ...served, runDirectory: options.runDirectory });
-  const docker = new DockerSocket({ ...served, path: options.dockerSocket, dockerApi });
+  const docker: DockerSocket = new DockerSocket({
+    ...served,
+    path: options.dockerSocket,
+    dockerApi,
+  });
   try {
     const httpPort = (await http?.listen()) ?? 0;
     await local.listen();

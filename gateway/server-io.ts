@@ -10,6 +10,8 @@ import { apiPath, Calls } from './api/calls.ts';
 import { ApiRoute } from './api/route-io.ts';
 import { Connections } from './connections.ts';
 import { DashboardRoute } from './dashboard/route-io.ts';
+import { DockerRoute } from './docker-route-io.ts';
+import type { DockerOptions } from './docker-route-io.ts';
 import { failureOf, noSuchPath } from './errors.ts';
 import { addressOf, hostOf, refuseUpgrade, sendJson } from './http-io.ts';
 import type { Route } from './http-io.ts';
@@ -18,19 +20,22 @@ import type { DashboardOptions, GatewayOptions, ServerCertificate } from './opti
 
 function secureContextOf({ keyPem, certificatePem }: ServerCertificate) {
   const minVersion = 'TLSv1.2';
-  return { key: Buffer.from(keyPem), cert: Buffer.from(certificatePem), minVersion } as const;
+  const cert = Buffer.from(certificatePem);
+  // Names the issuer of the client certificates that are asked for, so that browsers do not offer theirs.
+  return { key: Buffer.from(keyPem), cert, ca: cert, minVersion } as const;
 }
 
 export class Gateway {
   readonly #options: DashboardOptions;
   readonly #server: Server;
   readonly #dashboard: DashboardRoute;
+  readonly #docker: DockerRoute | undefined;
   readonly #connections: Connections;
   /** By the start of the path; the first that fits. */
   readonly #routes = new Map<string, Route>();
   readonly #refused: Counter;
 
-  constructor(options: GatewayOptions | DashboardOptions) {
+  constructor(options: GatewayOptions | DashboardOptions, docker?: DockerOptions) {
     const { clock, metrics } = options;
     const limits = { ...defaultLimits, ...options.limits };
     this.#options = options;
@@ -39,6 +44,7 @@ export class Gateway {
     this.#connections = connections;
     this.#dashboard = new DashboardRoute(options, { limits, connections, calls, isSecure });
     if (isSecure) this.#routes.set(apiPath, new ApiRoute(options, limits, connections, calls));
+    if (isSecure && docker) this.#docker = new DockerRoute(options, docker, connections);
     this.#routes.set('/', this.#dashboard);
     this.#refused = metrics.counter(
       'tessera_gateway_refused_connections_total',
@@ -56,8 +62,9 @@ export class Gateway {
       requestTimeout: limits.callMs,
       keepAlive: true,
     };
+    const clients = { requestCert: docker !== undefined, rejectUnauthorized: false };
     this.#server = isSecure
-      ? new SecureServer({ ...settings, ...secureContextOf(options.certificate) })
+      ? new SecureServer({ ...settings, ...clients, ...secureContextOf(options.certificate) })
       : new Server(settings);
     this.#server.on('connection', (socket: Socket) => this.#accept(socket));
     // With a listener for it, a client that waits for "100 Continue" sends no body unless a route asks for it.
@@ -114,8 +121,10 @@ export class Gateway {
   }
 
   /** The route, and the rest of the path. */
-  #routeOf({ url = '' }: IncomingMessage): readonly [Route, string] {
-    const [path = ''] = url.split('?');
+  #routeOf(request: IncomingMessage): readonly [Route, string] {
+    const [path = ''] = (request.url ?? '').split('?');
+    if (!path.startsWith('/api/') && this.#docker?.takes(path, request))
+      return [this.#docker, path];
     for (const [start, route] of this.#routes)
       if (path.startsWith(start)) return [route, path.slice(start.length)];
     throw noSuchPath();

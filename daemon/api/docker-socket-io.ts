@@ -3,6 +3,7 @@ import { lstat, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { dirname } from 'node:path';
+import type { DockerOptions } from '#gateway';
 import type { DockerApi } from '#gateway/docker/index';
 import { messageOf } from '#lib';
 import { makeFolders } from '#lib/folders-io';
@@ -30,6 +31,23 @@ export interface DockerSocketOptions extends Omit<LocalServerOptions, 'runDirect
   readonly dockerApi: () => Promise<DockerApi>;
 }
 
+/** For users and tokens on the gateway port. They may read the state of this host, but not change it. */
+export function dockerAnswerer(
+  options: () => Pick<DockerSocketOptions, 'dockerApi' | 'control' | 'local' | 'clock'>,
+): DockerOptions['answer'] {
+  return async (request, to, identify, head) => {
+    const { dockerApi, control, local, clock } = options();
+    const { directConnection } = await import('#gateway/docker/index');
+    const connect = async () => {
+      const identity = await identify();
+      const handlers = { control, local: { info: local.info } };
+      const connection = directConnection({ ...identity, ...handlers, clock });
+      return { connection, key: JSON.stringify(identity.caller) };
+    };
+    await (await dockerApi()).answer(request, to, connect, head);
+  };
+}
+
 export class DockerSocket {
   readonly #options: DockerSocketOptions;
   readonly #server: Server;
@@ -50,6 +68,11 @@ export class DockerSocket {
       });
     });
     this.#server.maxConnections = connectionCountMax;
+  }
+
+  /** Empty if there is no socket. */
+  get path(): string {
+    return this.#inode === undefined ? '' : (this.#options.path ?? '');
   }
 
   /** Why there is no socket, if there should be one. */

@@ -1,6 +1,6 @@
 /** Runs the HTTP API of a manager while the cluster has a gateway port. Its code is loaded at the first start. */
 import { hostname } from 'node:os';
-import type { Gateway, GatewayOptions, ServerCertificate } from '#gateway';
+import type { DockerOptions, Gateway, GatewayOptions, ServerCertificate } from '#gateway';
 import { ClusterError, hasCode, messageOf, Wakeup } from '#lib';
 import type { Ms, Timer } from '#lib';
 import { gatewayKeyOf } from '#manager';
@@ -21,6 +21,7 @@ const closeGraceMs: Ms = 1_000;
 export interface HostedGatewayOptions extends Omit<GatewayOptions, 'certificate' | 'providers'> {
   readonly record: NodeRecord;
   readonly store: Store;
+  readonly docker?: DockerOptions | undefined;
 }
 
 interface Issued extends ServerCertificate {
@@ -100,12 +101,10 @@ export class HostedGateway {
       store
         .view((tx) => [...tx.list('provider')])
         .flatMap(({ spec }) => (spec?.type === ProviderType.OIDC ? spec.name : []));
-    const gateway = new (await import('#gateway')).Gateway({
-      ...this.#options,
-      certificate,
-      proxyKey,
-      providers,
-    });
+    const gateway = new (await import('#gateway')).Gateway(
+      { ...this.#options, certificate, proxyKey, providers },
+      this.#options.docker,
+    );
     await gateway.listen(hostOf(record.listenAddress), port);
     this.#running = { gateway, port };
     log.info('HTTP API started', { port });

@@ -1,5 +1,6 @@
 /** Runs a manager and serves its APIs on the TLS port. */
 import type { Socket } from 'node:net';
+import type { DockerOptions } from '#gateway';
 import { ClusterError, rateLimitedLogger } from '#lib';
 import { Authenticator, methods, rootHistory, syncKeys } from '#manager';
 import {
@@ -52,6 +53,8 @@ export interface ManagerServerOptions extends Basics {
   readonly seed?: SeedState | undefined;
   readonly makeManager: MakeStoredManager;
   readonly onLeader: (address: string) => void;
+  /** Serves Docker's API on the gateway port. */
+  readonly answerDocker?: DockerOptions['answer'];
   /** See `ManagerParameters`. */
   readonly onUnusable: (error: ClusterError) => void;
 }
@@ -159,6 +162,10 @@ export class ManagerServer {
     );
     this.#gateway = new HostedGateway({
       ...options,
+      docker: options.answerDocker && {
+        answer: options.answerDocker,
+        authenticateKey: (id, key, address) => authenticator.authenticateKey(id, key, address),
+      },
       store: manager.store,
       control: this.control,
       logins: authentication,

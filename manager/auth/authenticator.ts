@@ -5,6 +5,7 @@ import type { CallContext, Caller, CredentialText } from '#proto';
 import type { Store } from '../store/types.ts';
 import { provenCredential } from './credentials.ts';
 import { LeaderContact } from './leader-contact.ts';
+import { keySecret } from './secrets-io.ts';
 import { invalidCredential, subjectOf } from './subject.ts';
 import type { Subject } from './subject.ts';
 import { Throttle } from './throttle.ts';
@@ -58,8 +59,17 @@ export class Authenticator {
    * such attempts; NO_LEADER if this manager cannot find out.
    */
   authenticate(token: string, address: string, method = 'authenticate'): Promise<Caller> {
-    const text = parseToken(token);
-    return this.attempt({ method, address }, text, async () => {
+    return this.#authenticate(parseToken(token), { method, address });
+  }
+
+  /** The same for the token `id` of a client that has proven, in a TLS handshake, that it has the key with this digest. */
+  authenticateKey(id: string, digest: Uint8Array, address: string): Promise<Caller> {
+    const text = { pin: '', id, secret: keySecret(digest) };
+    return this.#authenticate(text, { method: 'authenticate', address });
+  }
+
+  #authenticate(text: CredentialText | undefined, attempt: RefusedAttempt): Promise<Caller> {
+    return this.attempt(attempt, text, async () => {
       if (text === undefined) throw invalidCredential();
       const caller = { kind: 'credential', credentialId: text.id } as const;
       const isValid = (): boolean => this.#isProven(text) && this.subjectOf(caller) !== undefined;

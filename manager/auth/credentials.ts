@@ -4,7 +4,7 @@ import type { Ms, Random } from '#lib';
 import { Credential, CredentialHashes } from '#proto';
 import type { CredentialText } from '#proto';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { hashOf, hasHash, newSecret } from './secrets-io.ts';
+import { hashOf, hasHash, keySecret, newSecret } from './secrets-io.ts';
 import { expiryOf } from './subject.ts';
 
 const userCountMax = 10_000;
@@ -33,6 +33,7 @@ export function issueCredential(
   fields: NewCredential,
   random: Random,
   nowMs: Ms,
+  clientKeyDigest?: Uint8Array,
 ): CredentialText {
   if (tx.count('credential') >= credentialCountMax)
     throw new ClusterError(
@@ -44,7 +45,10 @@ export function issueCredential(
       'LIMIT_EXCEEDED',
       `the user has ${credentialsPerUserMax} tokens, devices and invitations: remove some first, see 'tsctl user inspect'`,
     );
-  const [id, secret] = [newId(random), newSecret(random)];
+  const [id, secret] = [
+    newId(random),
+    clientKeyDigest ? keySecret(clientKeyDigest) : newSecret(random),
+  ];
   const hashes = CredentialHashes.create({ ...fields.hashes, current: hashOf(secret) });
   tx.create('credential', Credential.create({ ...fields, id, hashes, issuedAtMs: nowMs }));
   return { pin: pinOf(tx), id, secret };

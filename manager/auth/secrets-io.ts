@@ -6,6 +6,9 @@ export function newSecret(random: Random): string {
   return random.bytes(32).toHex();
 }
 
+/** Stands for the secret of a token that is proven with a key. It is not secret, but no token's text can contain it. */
+export const keySecret = (digest: Uint8Array): string => `key:${digest.toHex()}`;
+
 export function hashOf(secret: string): Uint8Array {
   return new Uint8Array(createHash('sha256').update(secret).digest());
 }

@@ -2239,6 +2239,7 @@ export interface CreateTokenRequest {
   readonly name: string;
   readonly grants: readonly Grant[];
   readonly lifeMs: number;
+  readonly clientKeyDigest: Uint8Array;
 }
 export const CreateTokenRequest: MessageCodec<CreateTokenRequest> = {
   typeName: 'tessera.v1.CreateTokenRequest',
@@ -2246,14 +2247,16 @@ export const CreateTokenRequest: MessageCodec<CreateTokenRequest> = {
     { name: 'name', number: 1, type: 'string', shape: 'one' },
     { name: 'grants', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => Grant as MessageCodec<never> },
     { name: 'lifeMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'clientKeyDigest', number: 270, type: 'bytes', shape: 'one' },
   ],
   create(init) {
-    return { name: '', grants: [], lifeMs: 0, ...init };
+    return { name: '', grants: [], lifeMs: 0, clientKeyDigest: empty, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
     for (const v of m.grants) Grant.write(v, w.uint32(18).fork()).ldelim();
     if (m.lifeMs !== 0) w.uint32(24).uint64(safe(m.lifeMs, 'lifeMs'));
+    if (m.clientKeyDigest.length > 0) w.uint32(2162).bytes(m.clientKeyDigest);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -2274,6 +2277,9 @@ export const CreateTokenRequest: MessageCodec<CreateTokenRequest> = {
           break;
         case 3:
           m.lifeMs = toSafe(r.uint64(), 'lifeMs');
+          break;
+        case 270:
+          m.clientKeyDigest = r.bytes();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -18509,6 +18515,7 @@ export interface HostSettings {
   readonly containerdNamespace: string;
   readonly cgroupParent: string;
   readonly networkNamespace: string;
+  readonly dockerSocket: string;
 }
 export const HostSettings: MessageCodec<HostSettings> = {
   typeName: 'tessera.v1.HostSettings',
@@ -18519,9 +18526,10 @@ export const HostSettings: MessageCodec<HostSettings> = {
     { name: 'containerdNamespace', number: 4, type: 'string', shape: 'one' },
     { name: 'cgroupParent', number: 5, type: 'string', shape: 'one' },
     { name: 'networkNamespace', number: 6, type: 'string', shape: 'one' },
+    { name: 'dockerSocket', number: 270, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { dataDirectory: '', runDirectory: '', containerdSocket: '', containerdNamespace: '', cgroupParent: '', networkNamespace: '', ...init };
+    return { dataDirectory: '', runDirectory: '', containerdSocket: '', containerdNamespace: '', cgroupParent: '', networkNamespace: '', dockerSocket: '', ...init };
   },
   write(m, w) {
     if (m.dataDirectory !== '') w.uint32(10).string(m.dataDirectory);
@@ -18530,6 +18538,7 @@ export const HostSettings: MessageCodec<HostSettings> = {
     if (m.containerdNamespace !== '') w.uint32(34).string(m.containerdNamespace);
     if (m.cgroupParent !== '') w.uint32(42).string(m.cgroupParent);
     if (m.networkNamespace !== '') w.uint32(50).string(m.networkNamespace);
+    if (m.dockerSocket !== '') w.uint32(2162).string(m.dockerSocket);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -18559,6 +18568,9 @@ export const HostSettings: MessageCodec<HostSettings> = {
           break;
         case 6:
           m.networkNamespace = r.string();
+          break;
+        case 270:
+          m.dockerSocket = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

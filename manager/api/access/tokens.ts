@@ -40,6 +40,9 @@ export function tokenHandlers(options: ControlOptions): TokenHandlers {
       const { name } = request;
       requireName('token', name);
       const lifeMs = checkedLife(request.lifeMs, tokenDays);
+      const key = request.clientKeyDigest.length > 0 ? request.clientKeyDigest : undefined;
+      if (key !== undefined && key.length !== 32)
+        throw new ClusterError('INVALID_ARGUMENT', 'client_key_digest must be a SHA-256 digest');
       const result = await store.update((tx) => {
         const nowMs = clock.now();
         const creator = requireSubject(tx, caller, nowMs);
@@ -62,12 +65,12 @@ export function tokenHandlers(options: ControlOptions): TokenHandlers {
         const latestMs = creator.kind === 'token' ? creator.expiresAtMs : undefined;
         const expiresAtMs = Math.min(nowMs + lifeMs, latestMs ?? Infinity);
         const fields = { name, grants, expiresAtMs, userId: creator.userId ?? '' };
-        return issueCredential(tx, { ...fields, kind: CredentialKind.TOKEN }, random, nowMs);
+        return issueCredential(tx, { ...fields, kind: CredentialKind.TOKEN }, random, nowMs, key);
       });
       log.info('token created', { name });
       return CreateTokenResponse.create({
         credential: redactCredential(committed(result, 'credential', result.value.id)),
-        token: formatToken(result.value),
+        token: key === undefined ? formatToken(result.value) : '',
         managerAddresses: store.view((tx) => managerAddresses(tx, options.managerStatus())),
       });
     },
