@@ -13,6 +13,7 @@ import { versionMax } from './versions.ts';
 
 /** How often a connection whose input has ended is tested for a client that has left. */
 const probePeriodMs: Ms = 1_000;
+const probesPerFrame = 10;
 /** For a client that is still sending to read the end of its answer. */
 const lingerMs: Ms = 5_000;
 
@@ -212,12 +213,12 @@ export class Exchange {
 
   /**
    * A client that has left looks like one that has only ended its input, until a write fails. On a unix socket an empty
-   * write does; over TLS it takes an empty frame.
+   * write does; through TLS or SSH it takes an empty frame, which is sent less often.
    */
   async #probe(isTty: boolean): Promise<void> {
     const { socket } = this.request;
-    const nothing = 'encrypted' in socket && !isTty ? frame('stdout', '') : '';
-    while (!this.signal.aborted) {
+    for (let count = 1; !this.signal.aborted; count++) {
+      const nothing = count % probesPerFrame === 0 && !isTty ? frame('stdout', '') : '';
       await sleep(this.#clock, probePeriodMs, this.signal).catch(() => undefined);
       if (socket.writable && socket.writableLength === 0) socket.write(nothing);
     }

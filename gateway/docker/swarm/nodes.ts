@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { listNodes } from '#client/lists';
 import { Availability, AvailabilityNames, ControlService, NodeRole, NodeRoleNames } from '#proto';
 import { NodeSpec, NodeStateNames, ReachabilityNames } from '#proto';
-import type { Cluster, Node } from '#proto';
+import type { Node } from '#proto';
 import { badRequest, notFound, replacing, unlessRefused } from '../http/errors.ts';
 import { empty, json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
@@ -33,15 +33,20 @@ const roles = { worker: NodeRole.WORKER, manager: NodeRole.MANAGER };
 /** Docker names the architecture of a node as `uname -m` does. */
 const machines: Readonly<Record<string, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 
+interface Root {
+  readonly digest: string | undefined;
+  readonly tlsInfo: object;
+}
+
 /** `docker swarm ca --rotate` waits until every node has the `TLSInfo` of the cluster. */
-function nodeJson(node: Node, cluster: Cluster | undefined) {
+function nodeJson(node: Node, root: Root | undefined) {
   const { spec, description, status, managerStatus } = node;
   const { architecture = '', os = '' } = description?.platform ?? {};
   const { cpuNano = 0, memoryBytes = 0, generic = {} } = description?.resources ?? {};
   const resources = Object.entries(generic).map(([Kind, Value]) => ({
     DiscreteResourceSpec: { Kind, Value },
   }));
-  const hasRoot = cluster !== undefined && description?.certificateRoot === cluster.rootCa?.digest;
+  const hasRoot = root !== undefined && description?.certificateRoot === root.digest;
   return {
     ID: node.id,
     ...metaJson(node.meta),
@@ -63,7 +68,7 @@ function nodeJson(node: Node, cluster: Cluster | undefined) {
         Labels: description?.engineLabels ?? {},
         Plugins: [],
       },
-      TLSInfo: hasRoot ? tlsInfoJson(cluster) : {},
+      TLSInfo: hasRoot ? root.tlsInfo : {},
     },
     Status: {
       State: word(NodeStateNames, status?.state),
@@ -78,8 +83,10 @@ function nodeJson(node: Node, cluster: Cluster | undefined) {
   };
 }
 
-const clusterFor = async ({ connection }: DockerRequest): Promise<Cluster | undefined> =>
-  (await unlessRefused(connection.call(ControlService.getCluster)))?.cluster;
+async function rootOf({ connection }: DockerRequest): Promise<Root | undefined> {
+  const cluster = (await unlessRefused(connection.call(ControlService.getCluster)))?.cluster;
+  return cluster && { digest: cluster.rootCa?.digest, tlsInfo: tlsInfoJson(cluster) };
+}
 
 async function nodeOf({ connection, ref }: DockerRequest): Promise<Node> {
   const missing = (): Error => notFound(`node ${ref} not found`);
@@ -106,9 +113,9 @@ export const nodeRoutes: Routes = {
     const memberships = filters
       .values('membership')
       .map((text) => choice('membership filter', text, { accepted: true, pending: false }));
-    const [nodes, cluster] = await Promise.all([
+    const [nodes, root] = await Promise.all([
       listNodes(request.connection),
-      clusterFor(request),
+      rootOf(request),
     ]);
     const matching = nodes.filter(
       ({ id, role, spec, description }) =>
@@ -119,11 +126,11 @@ export const nodeRoutes: Routes = {
         (wanted.length === 0 || wanted.includes(role)) &&
         (memberships.length === 0 || memberships.includes(true)),
     );
-    return json(matching.map((node) => nodeJson(node, cluster)));
+    return json(matching.map((node) => nodeJson(node, root)));
   },
 
   'GET /nodes/{ref}': async (request) =>
-    json(nodeJson(...(await Promise.all([nodeOf(request), clusterFor(request)])))),
+    json(nodeJson(...(await Promise.all([nodeOf(request), rootOf(request)])))),
 
   async 'POST /nodes/{ref}/update'(request) {
     const given = await request.json(specSchema);
