@@ -15,7 +15,9 @@ export interface ClientKey {
 
 export async function makeClientKey(): Promise<ClientKey> {
   await import('reflect-metadata');
-  const { X509CertificateGenerator } = await import('@peculiar/x509');
+  const { AuthorityKeyIdentifierExtension, X509CertificateGenerator } = await import(
+    '@peculiar/x509'
+  );
   const { subtle } = webcrypto;
   const { publicKey, privateKey } = await subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const publicDer = new Uint8Array(await subtle.exportKey('spki', publicKey));
@@ -27,6 +29,8 @@ export async function makeClientKey(): Promise<ClientKey> {
         subject: [{ CN: [credentialId] }],
         // Go sends a certificate only if the server asks for its issuer, and the gateway asks for its own name.
         issuer: [{ CN: ['tessera-gateway'] }],
+        // Keeps OpenSSL from trying the gateway's key on the signature: Node.js would close the connection.
+        extensions: [new AuthorityKeyIdentifierExtension('00'.repeat(20))],
         notBefore: new Date(nowMs - backdateMs),
         notAfter: new Date(expiresAtMs),
         signingAlgorithm: algorithm,

@@ -5,6 +5,12 @@ import { badRequest } from './errors.ts';
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
+/** dockerode repeats the parameters of the query, and some options of its own, in the body. */
+const dockerodeOptions = new Set([
+  ...['version', 'registryAuthFrom', 'rollback', 'name', 'platform', 'hijack', 'stdin'],
+  ...['rotateWorkerToken', 'rotateManagerToken', 'rotateManagerUnlockKey'],
+]);
+
 /** Whether it is what Go sends for a field that nobody has set. */
 export function isZero(value: unknown, depth = 0): boolean {
   if (typeof value !== 'object' || value === null) return !value;
@@ -22,9 +28,8 @@ export function struct<const Entries extends v.ObjectEntries>(entries: Entries) 
     Object.fromEntries(
       Object.entries(input).flatMap(([key, value]) => {
         const name = names.get(key.toLowerCase());
-        return value === null || (name === undefined && isZero(value))
-          ? []
-          : [[name ?? key, value]];
+        const isIgnored = name === undefined && (isZero(value) || dockerodeOptions.has(key));
+        return value === null || isIgnored ? [] : [[name ?? key, value]];
       }),
     );
   return v.pipe(

@@ -88,7 +88,15 @@ async function forceNewCluster({ connection }: DockerRequest, given: Init): Prom
     throw badRequest(
       "--force-new-cluster keeps the settings of the swarm: change them afterwards with 'docker swarm update'",
     );
-  const answer = await connection.call(LocalService.init, { forceNewCluster: true }, limits);
+  // docker has no flag for separating a manager from others that work. A sole manager has no others.
+  const status = await connection.call(ControlService.getClusterStatus).catch(() => undefined);
+  const force = status?.managers.length === 1 && status.voters === 1;
+  const answer = await replacing(
+    connection.call(LocalService.init, { forceNewCluster: true, force }, limits),
+    'FAILED_PRECONDITION',
+    ({ message }) =>
+      badRequest(message.replace('use --force ', "run 'tsctl init --force-new-cluster --force' ")),
+  );
   const { advertiseAddress, listenAddress } = hostOf(given);
   const present = [answer.advertiseAddress, answer.advertiseAddress.replace(/:\d+$/, ''), ''];
   // The CLI always sends the default.

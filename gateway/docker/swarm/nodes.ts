@@ -113,10 +113,7 @@ export const nodeRoutes: Routes = {
     const memberships = filters
       .values('membership')
       .map((text) => choice('membership filter', text, { accepted: true, pending: false }));
-    const [nodes, root] = await Promise.all([
-      listNodes(request.connection),
-      rootOf(request),
-    ]);
+    const [nodes, root] = await Promise.all([listNodes(request.connection), rootOf(request)]);
     const matching = nodes.filter(
       ({ id, role, spec, description }) =>
         filters.prefix('id', id) &&

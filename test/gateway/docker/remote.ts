@@ -48,7 +48,7 @@ test.serial("long: a certificate has its user's role, until its token is removed
   t.timeout(600_000);
   await (ready ??= setUp());
   const created = await lab.tsctl(['user', 'create', 'alice', '--role', 'viewer']);
-  const [invitation = ''] = /TSINV-\S+/.exec(created) ?? [];
+  const [invitation = ''] = /TSINV-[\w@.:,-]+/.exec(created) ?? [];
   succeeded([], await tsctl('alice', 'context', 'create', 'prod', '--invitation', invitation));
   const exportIt = (...more: string[]) =>
     tsctl('alice', 'context', 'export', '--docker', 'prod', ...more);
@@ -68,7 +68,7 @@ test.serial("long: a certificate has its user's role, until its token is removed
     t.regex(await as('swarm leave --force'), /^failed: .*run it there/);
     t.regex(await as('events --since 10m --until 0s'), /node /);
   }
-  t.regex(await lab.tsctl(['audit']), new RegExp(`${token}.*node update`));
+  t.regex(await lab.tsctl(['audit']), new RegExp(`${token}.*UpdateNode`));
 
   const [ca, cert, key] = ['ca', 'cert', 'key'].map((name) =>
     readFileSync(join(folder, `${name}.pem`)),

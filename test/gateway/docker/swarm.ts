@@ -32,10 +32,12 @@ test('dockerode reads and changes the swarm and a node, and what Docker lacks su
 
   const node = client.getNode('host1');
   const Spec = { Role: 'manager', Availability: 'pause', Labels: { zone: 'a' } };
-  const update = async (): Promise<unknown> =>
-    node.update({ version: ((await node.inspect()) as Versioned).Version.Index, ...Spec });
-  // The node's status may be written in between.
-  await poll('the node is updated', () => update().then(Boolean, () => false));
+  await poll('the node is updated, without a write of its status in between', async () => {
+    const { Index } = ((await node.inspect()) as Versioned).Version;
+    const { status, text } = await docker.http(`POST /nodes/host1/update?version=${Index}`, Spec);
+    if (status !== 500) t.is(status, 200, text);
+    return status === 200;
+  });
   t.like(await node.inspect(), { Spec, ManagerStatus: { Leader: true } });
   t.regex(await lab.tsctl(['node', 'inspect', 'host1']), /gpu/);
   await t.throwsAsync(node.update({ version: 1, ...Spec }), { message: /out of sequence/ });
@@ -57,7 +59,7 @@ test('dockerode reads and changes the swarm and a node, and what Docker lacks su
   t.deepEqual(((await client.swarmInspect()) as Versioned).Spec, { ...swarm.Spec, ...changed });
   const { cluster } = await lab.daemon('host1').call(ControlService.getCluster, {});
   t.is(cluster?.spec?.images?.diskPercent, 70);
-  t.regex(await lab.tsctl(['audit']), /root.*node update/);
+  t.regex(await lab.tsctl(['audit']), /root +socket +GetJoinTokens/);
 
   const query = `filters=${JSON.stringify({ label: ['team=shop'], event: ['start', 'die'] })}`;
   const events = await docker.open(`GET /events?${query}`);
@@ -104,7 +106,6 @@ for (const cli of cliVersions)
     const two = await TestDaemon.start(t, 'host2', nodeManager);
     const run = async (on: TestDaemon, line: string, input = ''): Promise<string> => {
       const { code, stdout, stderr } = await dockerOf(on).attempt(line.split(' '), { cli, input });
-      if (process.env['TESSERA_TEST_LOG'] !== undefined) t.log(line, stdout, stderr);
       return code === 0 ? stdout.trim() : `failed: ${stderr.trim()}`;
     };
     const at = ({ address }: TestDaemon): string => `--listen-addr ${address}`;
