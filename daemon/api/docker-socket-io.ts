@@ -37,9 +37,12 @@ export function dockerAnswerer(
 ): DockerOptions['answer'] {
   return async (request, to, identify, head) => {
     const { dockerApi, control, local, clock } = options();
+    // Before the code is loaded: the port closes connections that stay unauthenticated.
+    const identified = identify();
+    await identified.catch(() => undefined);
     const { directConnection } = await import('#gateway/docker/index');
     const connect = async () => {
-      const identity = await identify();
+      const identity = await identified;
       const handlers = { control, local: { info: local.info } };
       const connection = directConnection({ ...identity, ...handlers, clock });
       return { connection, key: JSON.stringify(identity.caller) };
