@@ -29,7 +29,7 @@ export async function makeClientKey(): Promise<ClientKey> {
         subject: [{ CN: [credentialId] }],
         // Go sends a certificate only if the server asks for its issuer, and the gateway asks for its own name.
         issuer: [{ CN: ['tessera-gateway'] }],
-        // Keeps OpenSSL from trying the gateway's key on the signature: Node.js would close the connection.
+        // Keeps OpenSSL from trying the gateway's key on the signature, which would fail during the handshake.
         extensions: [new AuthorityKeyIdentifierExtension('00'.repeat(20))],
         notBefore: new Date(nowMs - backdateMs),
         notAfter: new Date(expiresAtMs),
