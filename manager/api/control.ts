@@ -37,7 +37,7 @@ import type { ControlHandlers, ControlOptions } from './options.ts';
 import { planHandlers } from './stacks/plan-changes.ts';
 import { rebalanceHandlers } from './placement/rebalance.ts';
 import { registryLoginHandlers } from './images/registry-logins.ts';
-import { imageResolver } from './images/resolve-images.ts';
+import { imageResolver, resolveHandlers } from './images/resolve-images.ts';
 import { rootRotationHandlers } from './cluster/root-rotation.ts';
 import { revisionHandlers, triggerHandlers, updateHandlers } from './services/service-updates.ts';
 import { serviceHandlers } from './services/services.ts';
@@ -91,6 +91,7 @@ const groups = [
   logDrainHandlers,
   execHandlers,
   imageHandlers,
+  resolveHandlers,
   registryLoginHandlers,
   diagnoseHandlers,
   routeHandlers,

@@ -13,8 +13,9 @@ import {
   RotateConfigResponse,
   RotateSecretResponse,
   Secret,
+  UpdateFileResponse,
 } from '#proto';
-import type { SecretSpec, Service } from '#proto';
+import type { SecretSpec, Service, UpdateFileRequest } from '#proto';
 import { checkedFile } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { requireStillUsable } from '../ingress/certificates/own-certificates-io.ts';
@@ -26,7 +27,7 @@ import type { Page } from './pages.ts';
 import { redactFile } from '../objects/redact.ts';
 import { findFile } from '../objects/refs.ts';
 import type { FileKind } from '../objects/refs.ts';
-import { createFile, rotateFile, useRevision } from '../secrets/write-file.ts';
+import { createFile, relabelFile, rotateFile, useRevision } from '../secrets/write-file.ts';
 import type { File } from '../secrets/write-file.ts';
 
 type FileHandlers = Pick<
@@ -34,11 +35,13 @@ type FileHandlers = Pick<
   | 'createSecret'
   | 'listSecrets'
   | 'getSecret'
+  | 'updateSecretLabels'
   | 'rotateSecret'
   | 'removeSecret'
   | 'createConfig'
   | 'listConfigs'
   | 'getConfig'
+  | 'updateConfigLabels'
   | 'rotateConfig'
   | 'removeConfig'
 >;
@@ -50,6 +53,7 @@ interface FileOperations {
     ref: string,
     signal: AbortSignal,
   ): Promise<{ readonly file: File; readonly users: FileUser[] }>;
+  relabel(request: UpdateFileRequest): Promise<UpdateFileResponse>;
   rotate(
     ref: string,
     data: Uint8Array,
@@ -91,6 +95,17 @@ function operations(kind: FileKind, { store, random, log }: ControlOptions): Fil
         const name = file.spec?.name ?? '';
         return { file, users: usersOf(tx, name, servicesWith(tx, kind, name)) };
       });
+    },
+
+    async relabel(request) {
+      const { value } = await store.update((tx) => relabelFile(tx, kind, request));
+      if (!value.hasExpectedData)
+        throw new ClusterError(
+          'FAILED_PRECONDITION',
+          `only updates to Labels are allowed: give the new data another name, or run 'tsctl ${kind} rotate ${value.name} FILE'`,
+        );
+      log.info(`${kind} updated`, { name: value.name });
+      return UpdateFileResponse.create();
     },
 
     async rotate(ref, data) {
@@ -136,6 +151,7 @@ export function fileHandlers(options: ControlOptions): FileHandlers {
       const { file, users } = await secrets.get(ref, signal);
       return GetSecretResponse.create({ secret: redactFile(file), users });
     },
+    updateSecretLabels: (request) => secrets.relabel(request),
     async rotateSecret({ ref, data }) {
       const { file, users } = await secrets.rotate(ref, data);
       return RotateSecretResponse.create({ secret: file, users });
@@ -154,6 +170,7 @@ export function fileHandlers(options: ControlOptions): FileHandlers {
       const { file: config, users } = await configs.get(ref, signal);
       return GetConfigResponse.create({ config, users });
     },
+    updateConfigLabels: (request) => configs.relabel(request),
     async rotateConfig({ ref, data }) {
       const { file, users } = await configs.rotate(ref, data);
       return RotateConfigResponse.create({ config: file, users });

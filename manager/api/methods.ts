@@ -138,12 +138,14 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   listSecrets: read('secret', 'list', 'viewer'),
   getSecret: read('secret', 'inspect', 'viewer'),
   createSecret: write('secret', 'create', 'deployer'),
+  updateSecretLabels: write('secret', 'update', 'deployer'),
   rotateSecret: write('secret', 'rotate', 'deployer'),
   removeSecret: write('secret', 'remove', 'deployer'),
 
   listConfigs: read('config', 'list', 'viewer'),
   getConfig: read('config', 'inspect', 'viewer'),
   createConfig: write('config', 'create', 'deployer'),
+  updateConfigLabels: write('config', 'update', 'deployer'),
   rotateConfig: write('config', 'rotate', 'deployer'),
   removeConfig: write('config', 'remove', 'deployer'),
 
@@ -165,6 +167,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   listImages: read('image', 'list', 'viewer'),
   findImageLayers: read('image', 'find-layers', 'deployer'),
   loadImage: write('image', 'push', 'deployer'),
+  resolveImage: read('image', 'resolve', 'deployer', clusterWide),
   pullImage: write('image', 'pull', 'deployer'),
   removeImage: write('image', 'remove', 'deployer', clusterWide),
   pruneImages: write('image', 'prune', 'deployer', clusterWide),

@@ -195,6 +195,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.Redirect, 'location keepsPath isPermanent'),
   fields(proto.ForwardAuth, 'responseHeaders', {}, 'url'),
   fields(proto.RateLimit, 'requests periodMs'),
+  fields(proto.DockerNotes, 'fields'),
   fields(proto.ReplicatedMode, '', {}, 'replicas'),
   // Quotas count the maximum.
   fields(proto.AutoscaleSpec, 'min requests idleMs downWindowMs upWindowMs', {}, 'max'),

@@ -70,7 +70,7 @@ export class DigestResolver {
   }
 
   async #resolveOne(
-    { image, auth }: ImageToResolve,
+    { image, auth, isLoadedOnly }: ImageToResolve,
     untilMs: Ms,
   ): Promise<ImageDigest | UnresolvedImage> {
     const { reportedImages, log } = this.#options;
@@ -78,6 +78,7 @@ export class DigestResolver {
     const local = reportedImages.find(image, isConnected);
     if (local !== undefined && local.loadedAtMs > 0)
       return ImageDigest.create({ image, digest: local.digest, isLoaded: true });
+    if (isLoadedOnly === true) return { image, why: 'no node has loaded it' };
     try {
       const work = WorkResolveImage.create({ image, auth });
       const digest = await this.#askRegistry(image, work, untilMs);

@@ -6,6 +6,8 @@ export interface ImageToResolve {
   /** As in the spec. */
   readonly image: string;
   readonly auth: RegistryAuth | undefined;
+  /** No registry is asked. */
+  readonly isLoadedOnly?: boolean;
 }
 
 /** Each image of the spec once, without those that include a digest. */

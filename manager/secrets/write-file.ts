@@ -1,9 +1,9 @@
 /** Writes a secret or config, on its own or as part of a stack. */
 import { ClusterError, newId } from '#lib';
 import type { Random } from '#lib';
-import { Secret } from '#proto';
-import type { Config, ContainerSpec, ServiceSpec } from '#proto';
-import { checkedFile, limits } from '#spec/validation';
+import { Secret, SecretSpec } from '#proto';
+import type { Config, ContainerSpec, ServiceSpec, UpdateFileRequest } from '#proto';
+import { checkedFile, limits, validateLabels } from '#spec/validation';
 import type { WriteTransaction } from '../store/types.ts';
 import type { FileKind } from '../objects/refs.ts';
 import { findFile } from '../objects/refs.ts';
@@ -64,6 +64,29 @@ export function replaceFile(
   tx.update(kind, { ...current, isReplaced: true });
   tx.create(kind, Secret.create({ ...file, revision: current.revision + 1 }));
   return file.id;
+}
+
+/**
+ * Replaces the labels if the file has the expected data. It is written in any case, so that only a caller who may change it
+ * learns whether it has.
+ */
+export function relabelFile(
+  tx: WriteTransaction,
+  kind: FileKind,
+  { ref, version, labels, expectedData }: UpdateFileRequest,
+): { readonly name: string; readonly hasExpectedData: boolean } {
+  validateLabels('labels', '--label', labels);
+  const file = findFile(tx, kind, ref);
+  const { spec = SecretSpec.create() } = file;
+  if (file.isReplaced || (version !== 0 && version !== file.meta?.version))
+    throw new ClusterError(
+      'STALE_VERSION',
+      `${kind} ${spec.name} has changed: read it again and retry the change`,
+    );
+  const hasExpectedData =
+    expectedData.length === 0 || Buffer.compare(expectedData, file.data) === 0;
+  tx.update(kind, { ...file, spec: hasExpectedData ? { ...spec, labels } : spec });
+  return { name: spec.name, hasExpectedData };
 }
 
 /** The spec with this revision in place of any other one of the same name. */

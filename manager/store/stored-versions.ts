@@ -84,6 +84,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Credential.session': 5,
   'Credential.kind=SESSION': 5,
   'Credential.kind=LOGIN_LINK': 5,
+  'ServiceSpec.dockerNotes': 5,
   'ServiceSpec.autoscale': 5,
   'Service.autoscaleStatus': 5,
 };

@@ -8131,6 +8131,103 @@ export const RotateSecretResponse: MessageCodec<RotateSecretResponse> = {
   },
 };
 
+export interface UpdateFileRequest {
+  readonly ref: string;
+  readonly version: number;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly expectedData: Uint8Array;
+}
+export const UpdateFileRequest: MessageCodec<UpdateFileRequest> = {
+  typeName: 'tessera.v1.UpdateFileRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'version', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'labels', number: 3, type: 'string', shape: 'map' },
+    { name: 'expectedData', number: 4, type: 'bytes', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', version: 0, labels: {}, expectedData: empty, ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.version !== 0) w.uint32(16).uint64(safe(m.version, 'version'));
+    for (const [k, v] of Object.entries(m.labels)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.expectedData.length > 0) w.uint32(34).bytes(m.expectedData);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UpdateFileRequest.write, m);
+  },
+  read(r, end) {
+    const m = UpdateFileRequest.create() as Mutable<UpdateFileRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.version = toSafe(r.uint64(), 'version');
+          break;
+        case 3:
+          readMapEntry(r, m.labels, '', () => r.string());
+          break;
+        case 4:
+          m.expectedData = r.bytes();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UpdateFileRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UpdateFileRequest.read(r, r.len);
+  },
+};
+
+export interface UpdateFileResponse {
+}
+export const UpdateFileResponse: MessageCodec<UpdateFileResponse> = {
+  typeName: 'tessera.v1.UpdateFileResponse',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UpdateFileResponse.write, m);
+  },
+  read(r, end) {
+    const m = UpdateFileResponse.create() as Mutable<UpdateFileResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UpdateFileResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UpdateFileResponse.read(r, r.len);
+  },
+};
+
 export interface RemoveSecretRequest {
   readonly ref: string;
 }
@@ -10634,6 +10731,98 @@ export const LoadImageRequest: MessageCodec<LoadImageRequest> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return LoadImageRequest.read(r, r.len);
+  },
+};
+
+export interface ResolveImageRequest {
+  readonly image: string;
+  readonly auth?: RegistryAuth | undefined;
+  readonly isLoadedOnly: boolean;
+}
+export const ResolveImageRequest: MessageCodec<ResolveImageRequest> = {
+  typeName: 'tessera.v1.ResolveImageRequest',
+  fields: [
+    { name: 'image', number: 1, type: 'string', shape: 'one' },
+    { name: 'auth', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => RegistryAuth as MessageCodec<never> },
+    { name: 'isLoadedOnly', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { image: '', isLoadedOnly: false, ...init };
+  },
+  write(m, w) {
+    if (m.image !== '') w.uint32(10).string(m.image);
+    if (m.auth !== undefined) RegistryAuth.write(m.auth, w.uint32(18).fork()).ldelim();
+    if (m.isLoadedOnly !== false) w.uint32(24).bool(m.isLoadedOnly);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ResolveImageRequest.write, m);
+  },
+  read(r, end) {
+    const m = ResolveImageRequest.create() as Mutable<ResolveImageRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.image = r.string();
+          break;
+        case 2:
+          m.auth = RegistryAuth.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.isLoadedOnly = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ResolveImageRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ResolveImageRequest.read(r, r.len);
+  },
+};
+
+export interface ResolveImageResponse {
+  readonly digest?: ImageDigest | undefined;
+}
+export const ResolveImageResponse: MessageCodec<ResolveImageResponse> = {
+  typeName: 'tessera.v1.ResolveImageResponse',
+  fields: [
+    { name: 'digest', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => ImageDigest as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.digest !== undefined) ImageDigest.write(m.digest, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ResolveImageResponse.write, m);
+  },
+  read(r, end) {
+    const m = ResolveImageResponse.create() as Mutable<ResolveImageResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.digest = ImageDigest.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ResolveImageResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ResolveImageResponse.read(r, r.len);
   },
 };
 
@@ -23793,6 +23982,7 @@ export interface ServiceSpec {
   readonly dependsOn: readonly ServiceDependency[];
   readonly routes: readonly Route[];
   readonly autoscale?: AutoscaleSpec | undefined;
+  readonly dockerNotes?: DockerNotes | undefined;
   readonly mode?:
     | { readonly kind: 'replicated'; readonly replicated: ReplicatedMode }
     | { readonly kind: 'global'; readonly global: GlobalMode }
@@ -23821,6 +24011,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     { name: 'dependsOn', number: 100, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceDependency as MessageCodec<never> },
     { name: 'routes', number: 110, type: 'object', shape: 'list', message: (): MessageCodec<never> => Route as MessageCodec<never> },
     { name: 'autoscale', number: 230, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleSpec as MessageCodec<never> },
+    { name: 'dockerNotes', number: 280, type: 'object', shape: 'one', message: (): MessageCodec<never> => DockerNotes as MessageCodec<never> },
   ],
   create(init) {
     return { name: '', labels: {}, allowFrom: [], startOrder: 0, dependsOn: [], routes: [], ...init };
@@ -23845,6 +24036,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     for (const v of m.dependsOn) ServiceDependency.write(v, w.uint32(802).fork()).ldelim();
     for (const v of m.routes) Route.write(v, w.uint32(882).fork()).ldelim();
     if (m.autoscale !== undefined) AutoscaleSpec.write(m.autoscale, w.uint32(1842).fork()).ldelim();
+    if (m.dockerNotes !== undefined) DockerNotes.write(m.dockerNotes, w.uint32(2242).fork()).ldelim();
     switch (m.mode?.kind) {
       case 'replicated':
         ReplicatedMode.write(m.mode.replicated, w.uint32(34).fork()).ldelim();
@@ -23925,6 +24117,9 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
         case 230:
           m.autoscale = AutoscaleSpec.read(r, r.uint32() + r.pos);
           break;
+        case 280:
+          m.dockerNotes = DockerNotes.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -23934,6 +24129,51 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ServiceSpec.read(r, r.len);
+  },
+};
+
+export interface DockerNotes {
+  readonly fields: Readonly<Record<string, string>>;
+}
+export const DockerNotes: MessageCodec<DockerNotes> = {
+  typeName: 'tessera.v1.DockerNotes',
+  fields: [
+    { name: 'fields', number: 1, type: 'string', shape: 'map' },
+  ],
+  create(init) {
+    return { fields: {}, ...init };
+  },
+  write(m, w) {
+    for (const [k, v] of Object.entries(m.fields)) {
+      const e = w.uint32(10).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DockerNotes.write, m);
+  },
+  read(r, end) {
+    const m = DockerNotes.create() as Mutable<DockerNotes>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          readMapEntry(r, m.fields, '', () => r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DockerNotes;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DockerNotes.read(r, r.len);
   },
 };
 
@@ -36320,10 +36560,12 @@ export const ControlService = {
   listSecrets: method('/tessera.v1.Control/ListSecrets', false, false, ListSecretsRequest, ListSecretsResponse),
   getSecret: method('/tessera.v1.Control/GetSecret', false, false, GetSecretRequest, GetSecretResponse),
   rotateSecret: method('/tessera.v1.Control/RotateSecret', false, false, RotateSecretRequest, RotateSecretResponse),
+  updateSecretLabels: method('/tessera.v1.Control/UpdateSecretLabels', false, false, UpdateFileRequest, UpdateFileResponse),
   removeSecret: method('/tessera.v1.Control/RemoveSecret', false, false, RemoveSecretRequest, RemoveSecretResponse),
   createConfig: method('/tessera.v1.Control/CreateConfig', false, false, CreateConfigRequest, CreateConfigResponse),
   listConfigs: method('/tessera.v1.Control/ListConfigs', false, false, ListConfigsRequest, ListConfigsResponse),
   getConfig: method('/tessera.v1.Control/GetConfig', false, false, GetConfigRequest, GetConfigResponse),
+  updateConfigLabels: method('/tessera.v1.Control/UpdateConfigLabels', false, false, UpdateFileRequest, UpdateFileResponse),
   rotateConfig: method('/tessera.v1.Control/RotateConfig', false, false, RotateConfigRequest, RotateConfigResponse),
   removeConfig: method('/tessera.v1.Control/RemoveConfig', false, false, RemoveConfigRequest, RemoveConfigResponse),
   createVolume: method('/tessera.v1.Control/CreateVolume', false, false, CreateVolumeRequest, CreateVolumeResponse),
@@ -36355,6 +36597,7 @@ export const ControlService = {
   openExec: method('/tessera.v1.Control/OpenExec', false, false, OpenExecRequest, OpenExecResponse),
   loadImage: method('/tessera.v1.Control/LoadImage', true, true, LoadImageRequest, ImageProgress),
   findImageLayers: method('/tessera.v1.Control/FindImageLayers', false, false, FindImageLayersRequest, FindImageLayersResponse),
+  resolveImage: method('/tessera.v1.Control/ResolveImage', false, false, ResolveImageRequest, ResolveImageResponse),
   pullImage: method('/tessera.v1.Control/PullImage', false, true, PullImageRequest, ImageProgress),
   listImages: method('/tessera.v1.Control/ListImages', false, false, ListImagesRequest, ListImagesResponse),
   removeImage: method('/tessera.v1.Control/RemoveImage', false, false, RemoveImageRequest, RemoveImageResponse),

@@ -1,8 +1,10 @@
-import { ImageDigest } from '#proto';
+import { ClusterError } from '#lib';
+import { ImageDigest, ResolveImageResponse } from '#proto';
+import { validateImage } from '#spec/validation';
 import { DigestResolver, ReportedImages } from '../../images/index.ts';
 import type { ImageToResolve, ResolvedImages } from '../../images/index.ts';
 import { isLostManager } from '../cluster/manager-status.ts';
-import type { ControlOptions } from '../options.ts';
+import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 /** Synchronous when there is nothing to resolve: the write is then queued before the call returns. */
 export type ResolveImages = (
@@ -20,5 +22,20 @@ export function imageResolver(options: ControlOptions): ResolveImages {
   return (images, isUnresolved) => {
     if (images.length > 0 && isUnresolved !== true) return names.resolve(images);
     return { digests: images.map(({ image }) => ImageDigest.create({ image })), unknown: [] };
+  };
+}
+
+export function resolveHandlers(
+  _: ControlOptions,
+  resolve: ResolveImages,
+): Pick<ControlHandlers, 'resolveImage'> {
+  return {
+    async resolveImage({ image, auth, isLoadedOnly }) {
+      validateImage('image', image);
+      const { digests, unknown } = await resolve([{ image, auth, isLoadedOnly }], false);
+      if (digests.length === 0)
+        throw new ClusterError('NOT_FOUND', `image ${image} not found: ${unknown[0]?.why ?? ''}`);
+      return ResolveImageResponse.create({ digest: digests[0] });
+    },
   };
 }

@@ -91,6 +91,12 @@ function redactTaskSpec(spec: TaskSpec): TaskSpec {
 export const specWithoutValues = (spec: ServiceSpec): ServiceSpec => ({
   ...spec,
   task: spec.task && redactTaskSpec(spec.task),
+  // They may have the options of a volume.
+  dockerNotes: spec.dockerNotes && {
+    fields: Object.fromEntries(
+      Object.entries(spec.dockerNotes.fields).filter(([path]) => !path.endsWith('.Options')),
+    ),
+  },
   // A header for the tasks, or the query of forward auth, may be a credential.
   routes: spec.routes.map((route) => ({
     ...route,
