@@ -1,6 +1,13 @@
 /** All routes. The first that matches is used. */
 import type { Routes } from './http/route.ts';
+import { distributionRoutes } from './objects/distribution.ts';
+import { fileRoutes } from './objects/files.ts';
+import { networkRoutes } from './objects/networks.ts';
+import { volumeRoutes } from './objects/volumes.ts';
 import { refusals } from './refusals.ts';
+import { logRoutes } from './services/logs.ts';
+import { serviceRoutes } from './services/services.ts';
+import { taskRoutes } from './services/tasks.ts';
 import { membershipRoutes } from './swarm/membership.ts';
 import { nodeRoutes } from './swarm/nodes.ts';
 import { swarmRoutes } from './swarm/swarm.ts';
@@ -15,6 +22,13 @@ export const allRoutes = (): readonly Routes[] => [
   swarmRoutes,
   nodeRoutes,
   // Services, tasks, secrets, configs, networks and volumes.
+  serviceRoutes,
+  taskRoutes,
+  logRoutes,
+  fileRoutes,
+  networkRoutes,
+  volumeRoutes,
+  distributionRoutes,
 
   // Containers and images.
 
