@@ -64,7 +64,7 @@ export async function runAlertScenario(
   // The leader never learns that the next message has arrived.
   receiver.answer = (response, { body }) => void (body.includes('backup-failed') || response.end());
   await cluster.breakBackups(safe, true);
-  await tsctl(`volume update --backup-every 5s --backup-to ${safe}:${backupFolder} data`);
+  await tsctl(`volume update --backup-every 1m --backup-to ${safe}:${backupFolder} data`);
   const failed = await arrives('firing backup-failed data');
   await cluster.kill(leader);
   const countAtKill = sent().filter(({ id }) => id === failed.id).length;

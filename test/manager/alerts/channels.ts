@@ -111,7 +111,7 @@ test('redirects are not followed, and no error has a part of the address', async
   receiver.answer = (response) => void response.writeHead(307, { location: '/other' }).end();
   t.regex((await send({ address }))?.error ?? '', /status 307: redirects are not followed/);
   t.is(receiver.requests.length, 1);
-  receiver.answer = (response) => void response.writeHead(429, { 'retry-after': 7 }).end(address);
+  receiver.answer = (response) => void response.writeHead(429, { 'retry-after': '7' }).end(address);
   const error = 'the receiver answered with status 429';
   t.deepEqual(await send({ address }), { error, retryAfterMs: 7_000 });
   receiver.answer = () => undefined;
