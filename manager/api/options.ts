@@ -1,5 +1,6 @@
 import type { Clock, Logger, Metrics, Random } from '#lib';
 import type {
+  Alert,
   BackupHeader,
   ControlService,
   GetClusterStatusResponse,
@@ -39,6 +40,7 @@ export type PackBackup = (
 export interface CallerScope {
   includes(stack: string): boolean;
   roleIn(stack: string): Role;
+  shown(tx: ReadTransaction, table: 'alert', alert: Alert): Alert | undefined;
   shownMessage(tx: ReadTransaction, role: Role, text: string): string;
 }
 

@@ -43,7 +43,7 @@ export function judgeVolume(tx: ReadTransaction, volume: Volume, nowMs: Ms): Ver
     isCritical: true,
     summary: `the backup of volume ${name} is overdue`,
     cause: `one is due every ${durationText(policy.periodMs)}, and ${last}${down && `; node ${down} is down`}`,
-    remedy: `see 'tsctl volume inspect ${name}'; 'tsctl volume backup ${name}' makes a copy by hand`,
+    remedy: `see 'tsctl volume inspect ${name}'; 'tsctl volume backup ${name} FILE' makes a copy by hand`,
     sinceMs: overdueAtMs,
     isInhibited: failed.condition !== undefined && down === '',
   };
