@@ -37,6 +37,7 @@ const longFiles = [
   'test/manager/replication/etcd/failover.ts',
   'test/manager/replication/storm.ts',
   'test/scripts/npm-packages.ts',
+  'test/web/browser.ts',
 ];
 const unitFiles = ['test/**/*.ts', '!test/sim/**', ...longFiles.map((file) => `!${file}`)];
 

@@ -21,15 +21,22 @@ export class TestProvider {
   #key: JWK = {};
   #listener: RequestListener | undefined;
 
-  private constructor(issuer: string) {
+  readonly #redirectUri: string;
+
+  private constructor(issuer: string, redirectUri: string) {
+    this.#redirectUri = redirectUri;
     this.issuer = issuer;
   }
 
-  static async start(t: ExecutionContext): Promise<TestProvider> {
+  /** With `redirectUri`, browsers can log in too. */
+  static async start(t: ExecutionContext, redirectUri = ''): Promise<TestProvider> {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     t.teardown(() => server.close().closeAllConnections());
-    const provider = new TestProvider(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    const provider = new TestProvider(
+      `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      redirectUri,
+    );
     await provider.rotateKey();
     server.on('request', (request, response) => {
       provider.requests++;
@@ -45,6 +52,7 @@ export class TestProvider {
     this.#key = { ...(await exportJWK(privateKey)), kid: randomUUID(), alg: 'ES256' };
     const models = [
       'AccessToken',
+      'AuthorizationCode',
       'DeviceCode',
       'Grant',
       'IdToken',
@@ -52,14 +60,20 @@ export class TestProvider {
       'RefreshToken',
       'Session',
     ];
+    const hasBrowser = this.#redirectUri !== '';
     const provider = new Provider(this.issuer, {
       jwks: { keys: [this.#key] },
       clients: [
         {
           client_id: clientId,
           client_secret: clientSecret,
-          grant_types: ['urn:ietf:params:oauth:grant-type:device_code', 'refresh_token'],
-          response_types: [],
+          grant_types: [
+            'urn:ietf:params:oauth:grant-type:device_code',
+            'refresh_token',
+            ...(hasBrowser ? ['authorization_code'] : []),
+          ],
+          response_types: hasBrowser ? ['code'] : [],
+          redirect_uris: hasBrowser ? [this.#redirectUri] : [],
           id_token_signed_response_alg: 'ES256',
         },
       ],
@@ -72,6 +86,7 @@ export class TestProvider {
       ttl: Object.fromEntries(models.map((model) => [model, 24 * 3600])),
       // A refresh token that is used twice then ends the login.
       rotateRefreshToken: true,
+      pkce: { required: () => true },
       findAccount: (_context, sub) => {
         const groups = this.accounts.get(sub);
         const claims = { sub, groups, email: `${sub}@example.com`, email_verified: true };

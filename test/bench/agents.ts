@@ -4,10 +4,7 @@
  * with the token and connected with its own certificate. Places all tasks, then watches the heartbeats, and
  * last asks for the usage history of a service.
  */
-import { execFile, fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { Availability, ContainerSpec, ControlService, CreateServiceRequest } from '#proto';
 import { GetJoinTokensRequest, InitRequest, ListNodesRequest, LocalService } from '#proto';
@@ -17,7 +14,7 @@ import { DaemonProcess } from '#test/_support/daemon-process';
 import { freePort } from '#test/_support/free-port';
 import { coresBetween, usageOf } from './agents/leader.ts';
 import type { Usage } from './agents/leader.ts';
-import type { FleetCommand, FleetReport } from './agents/fleet.ts';
+import { Fleet, phaseDeadlineMs } from './agents/fleet-process.ts';
 import type { Row } from './row.ts';
 
 const agentCount = Number(process.env['AGENTS'] ?? 10_000);
@@ -26,57 +23,8 @@ const serviceCount = Math.min(100, taskCount);
 const steadyMs = 30_000;
 /** Pause between the start of the last task and the measurement of heartbeats. */
 const settleMs = 10_000;
-const phaseDeadlineMs = 300_000;
-/** Interval of progress lines. */
-const progressPeriodMs = 10_000;
 
 const run = promisify(execFile);
-
-class Fleet {
-  readonly child: ChildProcess;
-  report: FleetReport | undefined;
-  #exit: string | undefined;
-
-  constructor() {
-    const execArgv = ['--max-semi-space-size=64'];
-    this.child = fork(join(import.meta.dirname, 'agents/fleet.ts'), [], { execArgv });
-    this.child.on('message', (report: FleetReport) => {
-      this.report = report;
-    });
-    this.child.on('exit', (code) => {
-      this.#exit = `the fleet exited with ${code}`;
-    });
-  }
-
-  send(command: FleetCommand): void {
-    this.child.send(command);
-  }
-
-  /** Milliseconds until `isDone` is true; fails with the fleet or at the deadline. */
-  async until(what: string, isDone: (report: FleetReport) => boolean): Promise<number> {
-    const startedAt = performance.now();
-    let nextProgressAt = startedAt + progressPeriodMs;
-    for (;;) {
-      const { report } = this;
-      if (performance.now() > nextProgressAt) {
-        nextProgressAt += progressPeriodMs;
-        console.log(`    until ${what}: ${JSON.stringify(report)}`);
-      }
-      if (report !== undefined && isDone(report)) return performance.now() - startedAt;
-      if (this.#exit !== undefined) throw new Error(`${what}: ${this.#exit}`);
-      if (performance.now() - startedAt > phaseDeadlineMs)
-        throw new Error(`${what}: not within ${phaseDeadlineMs} ms: ${JSON.stringify(report)}`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  }
-
-  async close(): Promise<void> {
-    if (this.#exit !== undefined) return;
-    const gone = once(this.child, 'exit');
-    this.child.kill('SIGKILL');
-    await gone;
-  }
-}
 
 /** Pins all threads of the process to this CPU; false if that is not possible. */
 async function pin(pid: number, processor: number): Promise<boolean> {

@@ -10,6 +10,7 @@ import { AgentHello, AgentMessage, Heartbeat, ManagerMessage, NodeDescription } 
 import { FrameReader, Resources, StatusBatch, TaskState, TaskStatus } from '#proto';
 import { HeldImage, HeldImages, TaskStatusUpdate, frameOf, sessionProtocol } from '#proto';
 import type { Assignments, Task, WorkRequest } from '#proto';
+import { answerLogs } from './log-answer.ts';
 import { answerUsage } from './usage-answer.ts';
 
 /** Tasks that arrive within this time are reported as RUNNING in one batch, as by an agent's outbox. */
@@ -167,9 +168,11 @@ export class LeanAgent {
   #serve({ id, kind }: WorkRequest): void {
     if (kind?.kind === 'readUsage' || kind?.kind === 'readRecentUsage')
       this.#counts.usageRequests++;
-    if (kind?.kind !== 'readUsage') return;
+    if (kind?.kind !== 'readUsage' && kind?.kind !== 'logs') return;
     this.#channels ??= new Channels({ ...this.#identity, rootPem: this.#rootPem });
-    answerUsage(this.#channels.channelFor(`127.0.0.1:${this.#port}`), id, kind.readUsage);
+    const channel = this.#channels.channelFor(`127.0.0.1:${this.#port}`);
+    if (kind.kind === 'logs') answerLogs(channel, id, kind.logs);
+    else answerUsage(channel, id, kind.readUsage);
   }
 
   #beat(): void {
