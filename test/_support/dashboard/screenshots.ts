@@ -116,6 +116,10 @@ if (views[0] === 'serve') {
   await shootAll(options.host ?? `unix://${kept}`);
 else {
   const cluster = await startCluster();
-  await shootAll(`unix://${cluster.socket}`).finally(() => cluster.close());
+  try {
+    await shootAll(`unix://${cluster.socket}`);
+  } finally {
+    await cluster.close();
+  }
 }
 process.exit();
