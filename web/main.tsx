@@ -11,6 +11,7 @@ import './style/base.css';
 import './style/components.css';
 import './style/shell.css';
 import './style/views.css';
+import './style/tools.css';
 
 applyTheme();
 followLinks();

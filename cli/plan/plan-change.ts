@@ -10,7 +10,7 @@ import { addFormatFlag, formatOf, printValue } from '../output/format.ts';
 import { printableMessage } from '../output/inspect.ts';
 import { requireRouteSupport } from '#client/route-support';
 import { requireContentSupport } from '#client/stack/deployed-stack';
-import { withHiddenValues } from './hidden-values.ts';
+import { withHiddenValues } from '#spec/plan/hidden-values';
 import { planFileText } from './plan-file.ts';
 import { isEmpty, planText, summaryOf } from './plan-text.ts';
 

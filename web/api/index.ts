@@ -7,6 +7,6 @@ export { call, connection, stream } from './connection.ts';
 export { useNodeTasks, useQuery, useServiceTasks } from './hooks.ts';
 export type { Query } from './hooks.ts';
 export { live, start, status } from './live.ts';
-export { can } from './permissions.ts';
+export { can, unanswered } from './permissions.ts';
 export type { Verdict } from './permissions.ts';
 export { logInWith, logOut, session } from './session.ts';

@@ -14,7 +14,7 @@ interface Answers {
   askedAt: object | undefined;
 }
 
-const unanswered: Verdict = { isAllowed: false, reason: 'Checking your permissions…' };
+export const unanswered: Verdict = { isAllowed: false, reason: 'Checking your permissions…' };
 const byStack = new Map<string | undefined, Answers>();
 /** A new object whenever the answers may have changed. Until the new ones arrive, the old ones are shown. */
 const epoch = computed(() => ({ generation: generation.value, session: session.value }));

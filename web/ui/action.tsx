@@ -44,11 +44,16 @@ const reasonAgainst = ({ verdict, obstacle }: ButtonProps): string | undefined =
 
 /** Opens `dialog`, usually a component that renders an `ActionDialog`. */
 export function Action(props: ButtonProps & { readonly dialog: JSX.Element }): JSX.Element {
+  return <ActionButton {...props} onClick={() => openDialog(props.dialog)} />;
+}
+
+/** For a view that itself shows what will happen. */
+export function ActionButton(props: ButtonProps & { readonly onClick: () => void }): JSX.Element {
   const offline = status.value.kind === 'live' ? undefined : 'The cluster cannot be reached.';
   const reason = offline ?? reasonAgainst(props);
   if (reason !== undefined) return <Disabled {...props} reason={reason} />;
   return (
-    <button type="button" class={classOf(props)} onClick={() => openDialog(props.dialog)}>
+    <button type="button" class={classOf(props)} onClick={props.onClick}>
       {props.icon && <Icon name={props.icon} />}
       {props.label}
     </button>
