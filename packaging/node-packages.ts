@@ -1,5 +1,5 @@
 /** npm packages in the Debian package: those that cannot be bundled, and the licenses of all. */
-import { chmodSync, cpSync, existsSync, readFileSync, readdirSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, globSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 interface LockedPackage {
@@ -61,12 +61,26 @@ export function copyPackages(names: readonly string[], project: string, target: 
   }
 }
 
-/** License texts of all runtime dependencies. */
+/** The packages that web/ imports. They are development dependencies, since only the bundle of the page is shipped. */
+function packagesOfPage(project: string, lock: Lock): readonly string[] {
+  const names = globSync('web/**/*.{ts,tsx}', { cwd: project }).flatMap((file) => [
+    ...readFileSync(join(project, file), 'utf8').matchAll(
+      /\b(?:from |import |import\()'((?:@[\w-]+\/)?[a-z][\w-]*)/g,
+    ),
+  ]);
+  return withDependencies(
+    names.map(([, name = '']) => name),
+    lock,
+  );
+}
+
+/** License texts of all dependencies that are shipped. */
 export function licenseTexts(project: string): string {
-  return Object.entries(readLock(project))
-    .filter(
-      ([path, { dev, link }]) => path.startsWith('node_modules/') && dev !== true && link !== true,
-    )
+  const lock = readLock(project);
+  const ofPage = packagesOfPage(project, lock);
+  return Object.entries(lock)
+    .filter(([path, { link }]) => path.startsWith('node_modules/') && link !== true)
+    .filter(([path, { dev }]) => dev !== true || ofPage.includes(path))
     .filter(([path]) => existsSync(join(project, path)) && !/\/node-linux-/.test(path))
     .map(([path, { version = '', license = '' }]) => {
       const files = readdirSync(join(project, path)).filter((name) =>

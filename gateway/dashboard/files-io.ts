@@ -43,7 +43,7 @@ export async function loadPageFiles(): Promise<PageFiles> {
   } catch (cause) {
     throw new ClusterError(
       'UNAVAILABLE',
-      "the files of the dashboard are missing: install Tessera again, or run 'make build' in a checkout",
+      "the files of the dashboard are missing: install a package that 'make deb' or 'make npm' has built, or run 'make build' in a checkout",
       { cause },
     );
   }

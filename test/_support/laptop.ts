@@ -99,6 +99,14 @@ export class Laptop {
     return run([...this.#enter(), 'tsctl', ...args], { env: { ...env, PATH, HOME: this.home } });
   }
 
+  /** Returns a script that runs `program` as root in the laptop's network. */
+  async inNetwork(program: string): Promise<string> {
+    const path = join(this.folder, 'in-network');
+    const line = `exec nsenter --target ${this.#holder.pid} --net -- ${program} "$@"`;
+    await writeFile(path, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+    return path;
+  }
+
   /** Starts tsctl on a terminal. */
   open(args: readonly string[], env: CommandOptions['env'] = {}): Session {
     const line = `exec ${this.#asUser(args, env).map(quoted).join(' ')}`;

@@ -8,6 +8,7 @@ import test from 'ava';
 import { hostAddress } from '#cli/lab/names';
 import { loadLab } from '#cli/lab/state-io';
 import { run } from '#test/_support/command';
+import { chromiumPath, launchBrowser, Tab } from '#test/_support/dashboard/browser';
 import { busyboxArchive, Lab, labsRoot, registerLabCleanup } from '#test/_support/lab';
 import { LabFaults } from '#test/_support/lab-faults';
 import { Laptop } from '#test/_support/laptop';
@@ -145,6 +146,30 @@ test.serial('the laptop gets in by ssh, by invitation and by token', async (t) =
   );
   for (const way of ['user', 'token'] as const)
     t.is(await tsctl(way, 'stack', 'ls', '--format', '{{.Name}}'), `${way}\n`);
+});
+
+test.serial('the dashboard works through ssh and as a user, without a gateway port', async (t) => {
+  const browser = await launchBrowser(await laptop.inNetwork(chromiumPath));
+  t.teardown(() => browser.close());
+  for (const [way, services] of [
+    ['ssh', 3],
+    ['user', 1],
+  ] as const) {
+    const session = laptop.open(['dashboard'], envOf[way]);
+    await session.awaitText(/Ctrl-C/);
+    const tab = await Tab.open(browser, /http:\S+/.exec(session.shown())?.[0] ?? '');
+    await tab.settled();
+    await tab.visit('/services');
+    t.is(await tab.page.getByRole('link', { name: /_web$/ }).count(), services);
+    await tab.visit(`/logs?stack=${way}`);
+    await tab.page
+      .getByText(/first \d/)
+      .first()
+      .waitFor();
+    t.deepEqual(tab.problems, []);
+    session.child.stdin.write('\x03');
+    t.is(await session.exitCode, 0, session.shown());
+  }
 });
 
 test.serial('failures of the real ssh say what to do', async (t) => {

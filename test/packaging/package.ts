@@ -81,7 +81,15 @@ test('the unbundled packages that tesserad loads are complete', (t) => {
 test('every npm package that is shipped has its license', (t) => {
   const path = join(root, 'usr/share/doc/tessera/licenses.gz');
   const texts = run('gzip', '-dc', path);
-  for (const name of ['@grpc/grpc-js', 'commander', 'etcd3', 'pino', 'protobufjs'])
+  for (const name of [
+    '@grpc/grpc-js',
+    'commander',
+    'etcd3',
+    'pino',
+    'preact',
+    'protobufjs',
+    'uplot',
+  ])
     t.regex(texts, new RegExp(`^==== ${name} \\d[^\n]+\n\n[^=]`, 'm'));
 });
 

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -18,5 +19,6 @@ test('the bundles of both programs start and print their help', async (t) => {
     const { stdout, stderr } = await node(join(directory, name, 'main.js'), '--help');
     t.regex(stdout, new RegExp(`Usage: ${name}`));
     t.is(stderr, '');
+    t.true(existsSync(join(directory, name, 'web/index.html.gz')));
   }
 });

@@ -42,6 +42,8 @@ test('tsctl and tesserad run from the package tessera', async (t) => {
   const place = await install('tessera', ['etcd3', '@grpc/grpc-js', `node-linux-${process.arch}`]);
   const home = join(place, 'node_modules/tessera');
   t.is(await run(['find', home, '-name', '*.ts']), '', 'no TypeScript');
+  for (const name of ['tsctl', 'tesserad'])
+    t.true((await readdir(join(home, 'build', name, 'web'))).includes('index.html.gz'));
   const { version } = JSON.parse(await readFile(join(home, 'package.json'), 'utf8')) as {
     readonly version: string;
   };

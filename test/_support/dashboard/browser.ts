@@ -5,13 +5,13 @@ import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { poll } from '../poll.ts';
 
-const executablePath = '/usr/bin/chromium';
+export const chromiumPath = '/usr/bin/chromium';
 /** Machines are shared. */
 const deadlineMs = 60_000;
 
-export function launchBrowser(): Promise<Browser> {
-  if (!existsSync(executablePath))
-    throw new Error(`${executablePath} is missing: run 'scripts/setup.sh browser' as root`);
+export function launchBrowser(executablePath = chromiumPath): Promise<Browser> {
+  if (!existsSync(chromiumPath))
+    throw new Error(`${chromiumPath} is missing: run 'scripts/setup.sh browser' as root`);
   // Without the last two, Chromium calls its vendor.
   const args = [
     '--disable-gpu',
