@@ -21,6 +21,7 @@ const gate: readonly string[] = [
 /** Files that run alone: those that check that no request is lost during failures, or use all CPUs. */
 const alone: readonly string[] = [
   'alerts',
+  'dashboard',
   'linearizability',
   'load-balancer',
   'managers',

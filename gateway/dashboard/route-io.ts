@@ -80,7 +80,7 @@ export class DashboardRoute implements Route {
     );
     options.metrics.observedGauge(
       'tessera_gateway_dashboard_connections',
-      'Open WebSockets of the dashboard: one for each tab and terminal.',
+      'Open WebSockets of the dashboard: one for each tab.',
       () => this.#socketCount,
     );
   }

@@ -139,12 +139,11 @@ function whileLoggedIn(periodMs: number, work: () => Promise<unknown>): void {
   }, periodMs);
 }
 
-/** Logs in, and keeps `session` up to date, and with `isLive` also `live` and `status`. Call it once, before the first render. */
-export function start({ isLive = true } = {}): void {
+/** Logs in, and keeps `session`, `live` and `status` up to date. Call it once, before the first render. */
+export function start(): void {
   // A link that is pasted into a tab of the dashboard changes only the hash.
   addEventListener('hashchange', () => location.hash.startsWith('#login=') && location.reload());
   whileLoggedIn(identityPeriodMs, readIdentity);
   whileLoggedIn(renewPeriodMs, renewSession);
-  if (isLive) void keepFollowing();
-  else readIdentity().catch(() => undefined);
+  void keepFollowing();
 }

@@ -9,7 +9,10 @@ export const chromiumPath = '/usr/bin/chromium';
 /** Machines are shared. */
 const deadlineMs = 60_000;
 
-export function launchBrowser(executablePath = chromiumPath): Promise<Browser> {
+export function launchBrowser(
+  executablePath = chromiumPath,
+  flags: readonly string[] = [],
+): Promise<Browser> {
   if (!existsSync(chromiumPath))
     throw new Error(`${chromiumPath} is missing: run 'scripts/setup.sh browser' as root`);
   // Without the last two, Chromium calls its vendor.
@@ -19,7 +22,7 @@ export function launchBrowser(executablePath = chromiumPath): Promise<Browser> {
     '--disable-background-networking',
     '--disable-component-update',
   ];
-  return chromium.launch({ executablePath, args });
+  return chromium.launch({ executablePath, args: [...args, ...flags] });
 }
 
 export class Tab {
