@@ -10,6 +10,7 @@ import { startReceiver } from '#test/_support/alert-receiver';
 import { backupFolder, runAlertScenario } from '#test/_support/alert-scenario';
 import { Lab, labsRoot, registerLabCleanup } from '#test/_support/lab';
 import { LabFaults } from '#test/_support/lab-faults';
+import { poll } from '#test/_support/poll';
 
 let lab: Lab;
 /** Each host has a loopback of its own, so receivers listen on the lab's bridge. */
@@ -42,6 +43,18 @@ test.serial('the bundled daemon sends mail', async (t) => {
   await lab.tsctl(['alert', 'channel', 'test', 'mail']);
   await lab.tsctl(['alert', 'channel', 'rm', 'mail']);
   t.regex(mails[0] ?? '', /^Subject: .*this is a test of alert channel mail/m);
+});
+
+test.serial('a task that the kernel kills for its memory fires an alert', async (t) => {
+  const greedy = ['--limit-memory', '16m', 'busybox', 'sh', '-c', 'a=x; while :; do a=$a$a; done'];
+  await lab.tsctl(['service', 'create', '--detach', '--name', 'greedy', ...greedy]);
+  const text = await poll('the alert fires', async () => {
+    const listed = await lab.tsctl(['alert', 'ls', '--verbose']);
+    return listed.includes('firing') && listed;
+  });
+  t.regex(text, /Cause: +task greedy\.1 was killed at its limit of 16MiB/);
+  await lab.tsctl(['service', 'rm', 'greedy']);
+  await poll('it is resolved', async () => (await lab.tsctl(['alert', 'ls', '--quiet'])) === '');
 });
 
 test.serial('each alert and its resolution arrive, and a repetition has the same id', async (t) => {
