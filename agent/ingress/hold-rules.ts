@@ -38,6 +38,12 @@ export const isHolding = (backend: string): boolean => backend.startsWith(holdin
 const serverOptions = 'send-proxy-v2 proxy-v2-options unique-id pool-max-conn 0';
 export const holdIdFormat = 'unique-id-format %[var(txn.hold)]';
 
+/**
+ * HAProxy 2.6.12 can stall for good if a chunk ends exactly where its buffer is full (haproxy/haproxy#2262). The frontend
+ * cuts the first chunk of an answer to just that size, unless a header is added after the cut.
+ */
+const padding = { name: 'x-tessera-padding', value: '0'.repeat(128) };
+
 const isCookieRule = (rule: string): boolean => /^(?:cookie|dynamic-cookie-key) /.test(rule);
 
 /** Only the holding backend knows the task that a sticky cookie has to name. */
@@ -55,6 +61,7 @@ export const withHold = (
 ): string[] => [
   ...routeRules.map((rule) => (rule.startsWith('cookie ') ? `${rule} preserve` : rule)),
   `http-request set-var(txn.hold) str(${holdingBackend}+${serviceKey})`,
+  `http-response del-header ${padding.name}`,
   `server hold ${holdSocket} backup ${serverOptions}`,
 ];
 
@@ -69,7 +76,6 @@ export function holdFrontendRules(limits: HoldLimits): string[] {
     'http-request allow if { stopping }',
   ];
   return [
-    'option httpclose',
     'timeout client 1h',
     holdIdFormat,
     'http-request disable-l7-retry unless METH_GET',
@@ -86,6 +92,7 @@ export function holdFrontendRules(limits: HoldLimits): string[] {
     ...passOn,
     'http-request sc-inc-gpc1(0) unless ready',
     `${refuse('This service has not started in time')} unless ready`,
+    `http-response add-header ${padding.name} ${padding.value}`,
     'use_backend %[var(txn.backend)]',
   ];
 }

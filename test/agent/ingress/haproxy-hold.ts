@@ -59,8 +59,9 @@ test.serial('long: 200 requests wait until the task listens, also across a reloa
     echo(incoming, response, 'a1');
   });
   proxy.servers.set('a1', server.listen(proxy.taskPort, address));
-  for (const [at, { seen }] of (await Promise.all(answers)).entries()) {
+  for (const [at, { seen, headers }] of (await Promise.all(answers)).entries()) {
     t.true(seen?.body === bodyOf(at), `request ${at}`);
+    t.notRegex(JSON.stringify([headers, seen?.headers]), /tessera/);
     t.like(seen, { url: '/api/x', headers: { 'x-forwarded-for': '127.0.0.1' } });
   }
   t.is(received, 200);
