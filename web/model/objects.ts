@@ -28,6 +28,10 @@ export const hostnameOf = ({ id, description }: Node): string => description?.ho
 export const imageOf = (service: Pick<Service, 'id' | 'spec'>): string =>
   withoutDigest(mainContainer(nameOf(service), service.spec?.task)?.image ?? '');
 
+/** When its present spec was written. */
+export const revisedAtMs = ({ revision, meta }: Service): number =>
+  revision?.createdAtMs || (meta?.createdAtMs ?? 0);
+
 export const isJob = ({ spec }: Service): boolean =>
   spec?.mode?.kind === 'replicatedJob' || spec?.mode?.kind === 'globalJob';
 

@@ -50,7 +50,7 @@ export function Meter(props: {
   );
 }
 
-const ticksMax = 12;
+const ticksMax = 8;
 
 /** "2/3" with a tick for each task: filled if it runs. */
 export function Replicas(props: {

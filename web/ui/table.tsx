@@ -14,6 +14,8 @@ export interface Column<Row> {
   readonly sort?: (row: Row) => string | number;
   /** Aligned to the right: numbers and buttons. */
   readonly isEnd?: boolean;
+  /** It takes the width that the others leave. Its cells need the class `clip`. */
+  readonly isFlexible?: boolean;
   /** Left out on a phone. */
   readonly isWideOnly?: boolean;
   /** Only screen readers get the title, as for a column of buttons. */
@@ -35,8 +37,10 @@ interface TableProps<Row> {
   readonly pageSize?: number;
 }
 
-const classOf = ({ isEnd, isWideOnly }: Pick<Column<never>, 'isEnd' | 'isWideOnly'>): string =>
-  `${isEnd === true ? 'is-end' : ''} ${isWideOnly === true ? 'wide-only' : ''}`;
+const classOf = ({ isEnd, isFlexible, isWideOnly }: Column<never>): string =>
+  [isEnd && 'is-end', isFlexible && 'is-flexible', isWideOnly && 'wide-only']
+    .filter(Boolean)
+    .join(' ');
 
 export function Table<Row>(props: TableProps<Row>): JSX.Element {
   const { label, columns, keyOf, textOf, pageSize = 100 } = props;

@@ -4,7 +4,7 @@ import { ControlService, NodeRole, NodeState } from '#proto';
 import { call, can, status, useQuery } from '../../api/index.ts';
 import type { StackRow } from '../../model/cluster.ts';
 import { counted, cpuText, memoryText, numberText } from '../../model/format.ts';
-import { isJob } from '../../model/objects.ts';
+import { imageOf, isJob, revisedAtMs } from '../../model/objects.ts';
 import { paths } from '../../model/paths.ts';
 import { sortedBy } from '../../model/rows.ts';
 import { rolloutOf } from '../../model/states.ts';
@@ -18,14 +18,15 @@ import { Bar, Meter } from '../../ui/meters.tsx';
 import { Page, Section } from '../../ui/page.tsx';
 import { Empty } from '../../ui/states.tsx';
 import { Notice, Status } from '../../ui/status.tsx';
-import { Message } from '../../ui/text.tsx';
+import { Message, Time } from '../../ui/text.tsx';
 import { Rollout } from '../services/rollout.tsx';
 import { ServiceTiles } from '../services/tiles.tsx';
 import { useLatest } from '../usage/use-latest.ts';
 import { ProblemList } from './problem-list.tsx';
 
 const rolloutsMax = 8;
-const stacksMax = 12;
+const stacksMax = 11;
+const changesMax = 5;
 const managersPeriodMs = 10_000;
 
 /** Says "well" only if it knows. */
@@ -179,6 +180,39 @@ function Stacks(): JSX.Element {
   );
 }
 
+/** The first question when something breaks. */
+function LatestChanges(): JSX.Element | null {
+  const latest = sortedBy(services.value, ({ service }) => revisedAtMs(service), true).slice(
+    0,
+    changesMax,
+  );
+  if (latest.length === 0) return null;
+  return (
+    <Section title="Latest changes" actions={<a href="/events">All events</a>}>
+      <ul class="card divided">
+        {latest.map(({ name, service }) => {
+          const { number = 1, author = '' } = service.revision ?? {};
+          return (
+            <li key={service.id} class="change">
+              <a class="name clip" href={paths.service(name, 'revisions')}>
+                {name}
+              </a>
+              <span class="muted wide-only">{number === 1 ? 'created' : `revision ${number}`}</span>
+              <code class="clip is-start wide-only">
+                <bdi>{imageOf(service)}</bdi>
+              </code>
+              <span class="muted clip">
+                {author !== '' && `${author} · `}
+                <Time atMs={revisedAtMs(service)} />
+              </span>
+            </li>
+          );
+        })}
+      </ul>
+    </Section>
+  );
+}
+
 export function View(): JSX.Element {
   const rolling = services.value.filter(({ service }) => rolloutOf(service) !== undefined);
   const { error } = alerts.value;
@@ -208,6 +242,7 @@ export function View(): JSX.Element {
       )}
       <Figures />
       <Stacks />
+      <LatestChanges />
     </Page>
   );
 }

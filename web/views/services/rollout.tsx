@@ -34,12 +34,16 @@ export function Rollout({
     <div class="rollout">
       <div>
         <div class="row">
-          {hasName === true && (
-            <a class="name" href={paths.service(name)}>
-              {name}
-            </a>
+          {hasName === true ? (
+            <>
+              <a class="name" href={paths.service(name)}>
+                {name}
+              </a>
+              <Status {...state} isBadge />
+            </>
+          ) : (
+            <strong>{rollout.startsWith('roll') ? 'Rollback' : 'Rollout'}</strong>
           )}
-          <Status {...state} isBadge />
         </div>
         <div class="muted small prose">
           to {imageOf(service)} · began <Time atMs={startedAtMs} />

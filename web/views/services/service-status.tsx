@@ -87,6 +87,11 @@ function Slots({
   return (
     <Section
       title="Slots"
+      actions={
+        slots.some(({ version }) => version === 'old') && (
+          <span class="muted small">Dashed slots still have the earlier spec</span>
+        )
+      }
       note={`${counts}${autoscale === undefined ? '' : ` · scales between ${autoscale.min} and ${autoscale.max}`}`}
     >
       {slots.length > 0 ? (

@@ -4,7 +4,7 @@ import type { Service } from '#proto';
 import { publishedPorts } from '#spec/service/published-ports';
 import { live } from '../../api/index.ts';
 import type { ServiceRow } from '../../model/cluster.ts';
-import { imageOf, isJob, portText } from '../../model/objects.ts';
+import { imageOf, isJob, portText, revisedAtMs } from '../../model/objects.ts';
 import { paths } from '../../model/paths.ts';
 import { rankOf } from '../../model/tone.ts';
 import { Replicas } from '../../ui/meters.tsx';
@@ -37,9 +37,6 @@ export function Tasks({
   );
 }
 
-const changedAtMs = ({ service }: ServiceRow): number =>
-  service.revision?.createdAtMs || (service.meta?.createdAtMs ?? 0);
-
 const columns: readonly Column<ServiceRow>[] = [
   {
     title: 'Name',
@@ -62,11 +59,12 @@ const columns: readonly Column<ServiceRow>[] = [
   },
   {
     title: 'Image',
+    isFlexible: true,
     isWideOnly: true,
     sort: ({ service }) => imageOf(service),
     cell: ({ service }) => (
-      <code class="clip" title={imageOf(service)}>
-        {imageOf(service)}
+      <code class="clip is-start" title={imageOf(service)}>
+        <bdi>{imageOf(service)}</bdi>
       </code>
     ),
   },
@@ -87,10 +85,10 @@ const columns: readonly Column<ServiceRow>[] = [
     title: 'Changed',
     isWideOnly: true,
     isEnd: true,
-    sort: (row) => -changedAtMs(row),
+    sort: (row) => -revisedAtMs(row.service),
     cell: (row) => (
       <span class="muted">
-        <Time atMs={changedAtMs(row)} />
+        <Time atMs={revisedAtMs(row.service)} />
       </span>
     ),
   },

@@ -4,9 +4,8 @@ import { can } from '../../api/index.ts';
 import { numberText } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
 import { rolloutOf } from '../../model/states.ts';
-import { needsAttention } from '../../model/tone.ts';
 import { ActionLink } from '../../ui/action.tsx';
-import { services } from '../../ui/cluster.ts';
+import { problems, services } from '../../ui/cluster.ts';
 import { Choice, Filter } from '../../ui/controls.tsx';
 import { query } from '../../ui/location.ts';
 import { Page } from '../../ui/page.tsx';
@@ -15,7 +14,8 @@ import { ServiceTable } from './service-table.tsx';
 
 export function View(): JSX.Element {
   const all = services.value;
-  const unwell = all.filter(({ state }) => needsAttention(state.tone));
+  const concerned = new Set(problems.value.map(({ object }) => object.id));
+  const unwell = all.filter(({ service }) => concerned.has(service.id));
   const changing = all.filter(
     ({ state, service }) => state.tone === 'busy' || rolloutOf(service) !== undefined,
   );

@@ -61,7 +61,7 @@ function Square({ slot }: { readonly slot: Slot }): JSX.Element {
       aria-label={text}
       tabIndex={-1}
     >
-      <Icon name={state.tone} />
+      <Icon name={state.tone === 'ok' ? 'check' : state.tone} />
     </a>
   );
 }

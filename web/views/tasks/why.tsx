@@ -69,7 +69,7 @@ export function Explanation({
 }): JSX.Element {
   const { taskName, taskCount, reason, details, untilMs, nodes, hints } = explanation;
   return (
-    <div class={nodes.length > 0 ? 'split' : ''}>
+    <div class={nodes.length > 0 && hints.length > 0 ? 'split' : 'column'}>
       <div class="card padded column">
         <div>
           <h3>{taskCount > 1 ? `${taskName} and ${taskCount - 1} more` : taskName}</h3>

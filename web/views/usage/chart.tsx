@@ -50,22 +50,26 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], colour: string, family: 
   Object.assign(ctx, { strokeStyle: colour, fillStyle: colour, lineWidth: ratio });
   Object.assign(ctx, {
     font: `${12 * ratio}px ${family}`,
-    textAlign: 'right',
+    textAlign: 'left',
     textBaseline: 'bottom',
   });
   ctx.setLineDash([]);
+  const right = bbox.left + bbox.width;
   // From the right, so that the latest of several close marks keeps its label.
   let free = Infinity;
   for (const { atMs, label } of marks.toSorted((a, b) => b.atMs - a.atMs)) {
-    const x = Math.min(Math.round(plot.valToPos(atMs / 1000, 'x', true)), bbox.left + bbox.width);
+    const x = Math.min(Math.round(plot.valToPos(atMs / 1000, 'x', true)), right) + ratio / 2;
     if (x < bbox.left) break;
+    const width = ctx.measureText(label).width + 8 * ratio;
+    const left = x + width > right ? x - width : x;
+    const hasLabel = left + width <= free;
     ctx.beginPath();
-    ctx.moveTo(x, bbox.top - 16 * ratio);
+    ctx.moveTo(x, bbox.top - (hasLabel ? 16 * ratio : 0));
     ctx.lineTo(x, bbox.top + bbox.height);
     ctx.stroke();
-    if (x > free) continue;
-    ctx.fillText(label, x - 4 * ratio, bbox.top - 4 * ratio);
-    free = x - ctx.measureText(label).width - 8 * ratio;
+    if (!hasLabel) continue;
+    ctx.fillText(label, left + 4 * ratio, bbox.top - 4 * ratio);
+    free = left;
   }
   ctx.restore();
 }
