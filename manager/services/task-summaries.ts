@@ -1,6 +1,6 @@
 /** Sums up the tasks of a service or a node, over several turns of the event loop: pass an immutable image. */
 import type { Pacer } from '#lib';
-import { NodeSummary, ServiceSummary, TaskState } from '#proto';
+import { NodeState, NodeSummary, ServiceSummary, TaskState } from '#proto';
 import type { Service, Task } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import {
@@ -24,7 +24,8 @@ export async function summariseService(
   signal: AbortSignal,
 ): Promise<ServiceSummary> {
   const { running, desired, completed } = await countTasks(image, service, pacer, signal);
-  const counts = { running, desired, completed, pending: 0, outdated: 0, failed: 0 };
+  const counts = { running, desired, completed, pending: 0, outdated: 0, failed: 0, lost: 0 };
+  const isDown = (id: string): boolean => image.get('node', id)?.status?.state === NodeState.DOWN;
   let pending: Task | undefined;
   let failed: Task | undefined;
   for (const task of image.tasksOfService(service.id)) {
@@ -35,7 +36,8 @@ export async function summariseService(
     } else if (isEndedByItself(task) && stateOf(task) !== TaskState.COMPLETE) {
       counts.failed++;
       if (failed === undefined || changedAtMs(task) > changedAtMs(failed)) failed = task;
-    } else if (isWanted(task) && isRunning(task) && task.specVersion !== service.specVersion)
+    } else if (isWanted(task) && isOnNode(task) && isDown(task.nodeId)) counts.lost++;
+    else if (isWanted(task) && isRunning(task) && task.specVersion !== service.specVersion)
       counts.outdated++;
   }
   const examples = { pendingTask: withoutSpec(pending), failedTask: withoutSpec(failed) };

@@ -13104,6 +13104,7 @@ export interface ServiceSummary {
   readonly outdated: number;
   readonly failed: number;
   readonly failedTask?: Task | undefined;
+  readonly lost: number;
 }
 export const ServiceSummary: MessageCodec<ServiceSummary> = {
   typeName: 'tessera.v1.ServiceSummary',
@@ -13117,9 +13118,10 @@ export const ServiceSummary: MessageCodec<ServiceSummary> = {
     { name: 'outdated', number: 7, type: 'uint32', shape: 'one' },
     { name: 'failed', number: 8, type: 'uint32', shape: 'one' },
     { name: 'failedTask', number: 9, type: 'object', shape: 'one', message: (): MessageCodec<never> => Task as MessageCodec<never> },
+    { name: 'lost', number: 10, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { id: '', running: 0, desired: 0, completed: 0, pending: 0, outdated: 0, failed: 0, ...init };
+    return { id: '', running: 0, desired: 0, completed: 0, pending: 0, outdated: 0, failed: 0, lost: 0, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -13131,6 +13133,7 @@ export const ServiceSummary: MessageCodec<ServiceSummary> = {
     if (m.outdated !== 0) w.uint32(56).uint32(m.outdated);
     if (m.failed !== 0) w.uint32(64).uint32(m.failed);
     if (m.failedTask !== undefined) Task.write(m.failedTask, w.uint32(74).fork()).ldelim();
+    if (m.lost !== 0) w.uint32(80).uint32(m.lost);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -13169,6 +13172,9 @@ export const ServiceSummary: MessageCodec<ServiceSummary> = {
           break;
         case 9:
           m.failedTask = Task.read(r, r.uint32() + r.pos);
+          break;
+        case 10:
+          m.lost = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -58,7 +58,7 @@ const failedAt = (changedAtMs: number): Partial<ServiceSummary> => ({
   failedTask: task(TaskState.FAILED, {}, { changedAtMs, error: 'exit code 1' }),
 });
 
-test('missing tasks are a problem only if some have failed since the last change, or fit nowhere', (t) => {
+test('missing tasks are a problem only if some have failed since the last change, are lost or fit nowhere', (t) => {
   const stateOf = (counts: Partial<ServiceSummary>, fields: Partial<Service> = {}): string => {
     const summary = ServiceSummary.create({ desired: 3, ...counts });
     const { tone, text } = serviceState(service('web', fields), summary);
@@ -69,6 +69,7 @@ test('missing tasks are a problem only if some have failed since the last change
   t.is(stateOf({ running: 1 }), 'busy Starting');
   t.is(stateOf({ running: 1, ...failedAt(500) }), 'busy Starting');
   t.is(stateOf({ running: 1, ...failedAt(2000) }), 'warn Degraded');
+  t.is(stateOf({ running: 2, lost: 1 }), 'warn Degraded');
   t.is(stateOf({ running: 0, pendingTask }), 'bad Down');
   t.not(stateOf({ running: 0, completed: 5 }), 'ok Completed', 'it should run forever');
   t.is(stateOf({ desired: 0 }), 'idle Scaled to 0');
@@ -119,7 +120,7 @@ test('a slot shows its newest wanted task, and during a rollout which spec that 
   const at = (createdAtMs: number) => ({ meta: Meta.create({ createdAtMs }) });
   const stopped = { desiredState: TaskState.SHUTDOWN };
   const tasks = [
-    task(TaskState.RUNNING, { slot: 10, specVersion: 1 }),
+    task(TaskState.RUNNING, { slot: 10, specVersion: 1, nodeId: 'n' }),
     task(TaskState.RUNNING, { slot: 1, specVersion: 1, ...at(1) }),
     task(TaskState.STARTING, { slot: 1, ...at(2) }),
     task(TaskState.RUNNING, { slot: 2, specVersion: 1, ...at(1) }),
@@ -128,12 +129,13 @@ test('a slot shows its newest wanted task, and during a rollout which spec that 
     task(TaskState.SHUTDOWN, { slot: 4, ...stopped }),
     task(TaskState.RUNNING, { slot: 5, desiredState: TaskState.REMOVE }),
   ];
-  const slots = slotsOf(service('web', update(UpdateState.UPDATING)), tasks);
+  const nodes = new Map([['n', node('n', 'host1', NodeState.DOWN)]]);
+  const slots = slotsOf(service('web', update(UpdateState.UPDATING)), tasks, nodes);
   t.deepEqual(
     slots.map(({ key, state, version }) => `${key} ${state.text} ${version}`),
-    ['1 Starting new', '2 Running old', '3 Failed new', '10 Running old'],
+    ['1 Starting new', '2 Running old', '3 Failed new', '10 Lost old'],
   );
-  t.true(slotsOf(service('web'), tasks).every(({ version }) => version === undefined));
+  t.true(slotsOf(service('web'), tasks, nodes).every(({ version }) => version === undefined));
 });
 
 test('problems are the alerts, worst first, and what is unwell without an alert', (t) => {
@@ -165,9 +167,9 @@ test('problems are the alerts, worst first, and what is unwell without an alert'
   const problems = problemsOf(alerts, services, nodes);
   t.deepEqual(
     problems.map(({ summary }) => summary),
-    ['node host2 is down', 'warning', 'service db is degraded', 'consequence', 'silenced'],
+    ['node host2 is down', 'consequence', 'warning', 'service db is degraded', 'silenced'],
   );
-  t.is(problems[2]?.cause, 'exit code 1');
+  t.is(problems[3]?.cause, 'exit code 1');
 });
 
 test('use is unknown, not 0, for nodes without a sample', (t) => {

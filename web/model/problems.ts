@@ -109,8 +109,8 @@ export function problemsOf(
   return [...open, ...others].sort(
     (a, b) =>
       Number(a.isSilenced) - Number(b.isSilenced) ||
-      Number(a.isConsequence) - Number(b.isConsequence) ||
-      rankOf(a.tone) - rankOf(b.tone),
+      rankOf(a.tone) - rankOf(b.tone) ||
+      Number(a.isConsequence) - Number(b.isConsequence),
   );
 }
 

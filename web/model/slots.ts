@@ -1,6 +1,6 @@
 /** The tasks of a service by slot, and how far a rollout has got. */
 import { TaskState } from '#proto';
-import type { Service, ServiceSummary, Task } from '#proto';
+import type { Node, Service, ServiceSummary, Task } from '#proto';
 import { compareNames } from './format.ts';
 import { hasEnded, hasFailed, rolloutOf, taskState } from './states.ts';
 import type { State } from './tone.ts';
@@ -21,7 +21,11 @@ export const newestFirst = (a: Task, b: Task): number =>
 const isWanted = (task: Task): boolean => task.desiredState <= TaskState.COMPLETE;
 
 /** In the order of their numbers. Slots that were given up on purpose, as by a drain or by scaling down, are left out. */
-export function slotsOf(service: Service, tasks: readonly Task[]): Slot[] {
+export function slotsOf(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: ReadonlyMap<string, Node>,
+): Slot[] {
   const run = service.jobStatus?.lastRun ?? 0;
   const members = tasks.filter((one) => one.desiredState < TaskState.REMOVE && one.jobRun === run);
   const isRolling = rolloutOf(service) !== undefined;
@@ -34,7 +38,12 @@ export function slotsOf(service: Service, tasks: readonly Task[]): Slot[] {
     const isDone = task.status?.state === TaskState.COMPLETE;
     if (!isWanted(task) && hasEnded(task) && !hasFailed(task) && !isDone) continue;
     const version = task.specVersion === service.specVersion ? 'new' : 'old';
-    slots.push({ key, task, state: taskState(task), version: isRolling ? version : undefined });
+    slots.push({
+      key,
+      task,
+      state: taskState(task, nodes.get(task.nodeId)),
+      version: isRolling ? version : undefined,
+    });
   }
   return slots.sort((a, b) => compareNames(a.key, b.key));
 }

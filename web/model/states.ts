@@ -54,12 +54,13 @@ function jobState({ jobStatus, spec }: Service): State {
 
 /** Why tasks are missing; empty if they are only starting. A failure before the service's last change does not count. */
 export function troubleOf({ meta, endpoint }: Service, summary: ServiceSummary): string {
-  const { pendingTask, failedTask } = summary;
+  const { pendingTask, failedTask, lost } = summary;
   const failure = failedTask?.status;
   const isRecent = failure !== undefined && failure.changedAtMs >= (meta?.updatedAtMs ?? 0);
   return (
     endpoint?.error ||
     pendingTask?.status?.error ||
+    (lost > 0 ? 'tasks are on nodes that are down' : '') ||
     (isRecent ? failure.error || 'a task failed' : '')
   );
 }
@@ -123,11 +124,13 @@ export const hasEnded = (task: Task): boolean => (task.status?.state ?? 0) >= Ta
 export const hasFailed = ({ status }: Task): boolean =>
   status?.state === TaskState.FAILED || status?.state === TaskState.REJECTED;
 
-export function taskState(task: Task): State {
+/** A task keeps the last state that its node has reported, so that of the node counts too. */
+export function taskState(task: Task, node: Node | undefined): State {
   const { state: current = TaskState.NEW, error = '', containers = [] } = task.status ?? {};
   const name = titleCase(TaskStateNames[current] ?? 'unknown');
   if (hasEnded(task)) return state(hasFailed(task) ? 'bad' : 'idle', name);
-  if (task.isLost) return state('bad', 'Lost');
+  if (task.isLost || node?.status?.state === NodeState.DOWN)
+    return state(task.desiredState >= TaskState.SHUTDOWN ? 'idle' : 'bad', 'Lost');
   if (task.desiredState >= TaskState.SHUTDOWN) return state('idle', 'Stopping');
   if (current === TaskState.PENDING && error !== '') return state('warn', name);
   if (current < TaskState.RUNNING)
@@ -145,7 +148,7 @@ export const taskReason = ({ status, stopReason, preemptedBy, isLost }: Task): s
   status?.error ||
   stopReason ||
   (preemptedBy === undefined ? '' : `preempted by ${preemptedBy.taskName}`) ||
-  (isLost ? 'its node is down' : '');
+  (isLost ? 'node is down' : '');
 
 export function nodeState(node: Node, summary: NodeSummary | undefined): State {
   const { status, spec, description } = node;

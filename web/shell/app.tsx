@@ -13,11 +13,12 @@ import { path } from '../ui/location.ts';
 import { pageTitle } from '../ui/page.tsx';
 import { nowMs } from '../ui/text.tsx';
 import { Connecting, Login } from './gate.tsx';
-import { Outlet } from './outlet.tsx';
+import { Outlet, prefetchViews } from './outlet.tsx';
 import { Palette } from './palette.tsx';
 import { Sidebar } from './sidebar.tsx';
 
 const alertsPeriodMs = 2000;
+const prefetchAfterMs = 15_000;
 
 /** Alerts are not part of the live store, and several views show them. */
 function AlertFeed(): null {
@@ -36,7 +37,8 @@ function StaleBanner(props: { readonly reason: string; readonly sinceMs: number 
       <Icon name="warn" />
       <span>
         <strong role="alert">Not up to date.</strong> This is the cluster as it was{' '}
-        {ageText(nowMs.value - props.sinceMs)} ago. {sentence(props.reason)} Reconnecting…
+        {ageText(nowMs.value - props.sinceMs)} ago. {sentence(props.reason.split(': ')[0] ?? '')}{' '}
+        Reconnecting…
       </span>
     </div>
   );
@@ -60,7 +62,9 @@ function Shell({ me }: { readonly me: WhoAmIResponse }): JSX.Element {
   const shownPath = useRef(path.value);
   useEffect(() => {
     addEventListener('keydown', onShortcut);
+    const timer = setTimeout(prefetchViews, prefetchAfterMs);
     return () => {
+      clearTimeout(timer);
       removeEventListener('keydown', onShortcut);
       closeDialog();
     };

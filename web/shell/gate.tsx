@@ -50,8 +50,8 @@ export function Login(props: {
         </button>
       ))}
       <p class="muted">
-        {props.providers.length > 0 ? 'Or run' : 'Run'} this command in a terminal. It opens a link
-        that logs you in once, with the role that you have there.
+        {props.providers.length > 0 ? 'Or run' : 'Run'} this command in a terminal. It opens a
+        one-time link, which logs you in with the role that you have there.
       </p>
       <Command text="tsctl dashboard" />
     </Gate>

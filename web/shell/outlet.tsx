@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useErrorBoundary } from 'preact/hooks';
 import { messageOf } from '#lib';
+import { status } from '../api/index.ts';
 import { matchPath, paths } from '../model/paths.ts';
 import type { Params } from '../model/paths.ts';
 import { path } from '../ui/location.ts';
@@ -14,16 +15,26 @@ import type { Route, ViewModule } from './routes.ts';
 const modules = signal<ReadonlyMap<Route, ViewModule | Error>>(new Map());
 const requested = new Set<Route>();
 
+function load(route: Route): void {
+  const keep = (result: ViewModule | Error): void => {
+    modules.value = new Map(modules.peek()).set(route, result);
+  };
+  if (!requested.has(route)) route.load().then(keep, keep);
+  requested.add(route);
+}
+
+/** When the managers are lost, their last state is wanted most, and by then no code can be loaded. */
+export function prefetchViews(): void {
+  if (status.peek().kind !== 'live') return;
+  for (const route of routes) if (/^\/(?:stacks|services|nodes)\b/.test(route.pattern)) load(route);
+}
+
 /** The route of the current address. Starts to load its view. */
 export function currentRoute(): { readonly route: Route; readonly params: Params } | undefined {
   for (const route of routes) {
     const params = matchPath(route.pattern, path.value);
     if (params === undefined) continue;
-    const keep = (result: ViewModule | Error): void => {
-      modules.value = new Map(modules.peek()).set(route, result);
-    };
-    if (!requested.has(route)) route.load().then(keep, keep);
-    requested.add(route);
+    load(route);
     return { route, params };
   }
   return undefined;

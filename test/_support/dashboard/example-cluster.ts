@@ -57,10 +57,15 @@ function animate(runtime: SimulatedRuntime, state: { isTroubled: boolean }): () 
     return { exitAfterMs: 300, exitCode: 1 };
   };
   const idle = runtime.statsOf('');
+  const firstSeen = new Map<string, number>();
   runtime.statsOf = (id) => {
-    const [seconds, own] = [performance.now() / 1000, hash32(id) % 100];
+    const nowMs = performance.now();
+    const seconds = (nowMs - firstSeen.getOrInsert(id, nowMs)) / 1000;
+    const own = hash32(id) % 100;
     const cpus = 0.08 + own / 600;
-    const cpuUs = Math.round(1e6 * cpus * (seconds + 12 * (1 + Math.sin(seconds / 30 + own))));
+    const cpuUs = Math.round(
+      1e6 * cpus * (seconds + 12 * (Math.sin(seconds / 30 + own) - Math.sin(own))),
+    );
     const memoryBytes = Math.round(2 ** 20 * (110 + own + 12 * Math.sin(seconds / 70 + own)));
     return { ...idle, cpuUs, memoryBytes, processes: 4 };
   };

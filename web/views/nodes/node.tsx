@@ -1,6 +1,6 @@
 /** One node: its problems, what it uses, and what is on it. */
 import type { JSX } from 'preact';
-import { NodeRole, TaintEffectNames } from '#proto';
+import { NodeRole, NodeState, TaintEffectNames } from '#proto';
 import type { Node } from '#proto';
 import { can, live, useNodeTasks } from '../../api/index.ts';
 import { counted, cpuText, memoryText, sentence } from '../../model/format.ts';
@@ -97,6 +97,7 @@ export function View({ name = '' }: Params): JSX.Element {
         label="What if it is lost?"
         icon="event"
         href={paths.loss(label)}
+        obstacle={node.status?.state === NodeState.DOWN ? 'It is down already.' : undefined}
         verdict={can('cluster', 'simulate')}
       />
       <NodeActions row={row} />

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { ControlService } from '#proto';
 import type { Service, Task } from '#proto';
-import { call, useQuery, useServiceTasks } from '../../api/index.ts';
+import { call, live, useQuery, useServiceTasks } from '../../api/index.ts';
 import type { ServiceRow } from '../../model/cluster.ts';
 import { numberText, tsctl } from '../../model/format.ts';
 import { isJob } from '../../model/objects.ts';
@@ -78,7 +78,7 @@ function Slots({
   readonly tasks: readonly Task[];
 }): JSX.Element {
   const { service, summary } = row;
-  const slots = slotsOf(service, tasks);
+  const slots = slotsOf(service, tasks, live.nodes.value);
   const { autoscale } = service.spec ?? {};
   const scaled = service.autoscaleStatus;
   const counts = isJob(service)
@@ -101,8 +101,9 @@ function Slots({
       )}
       {scaled !== undefined && scaled.reason !== '' && (
         <p class="muted">
-          Scaled from {scaled.previousReplicas} to {scaled.replicas}{' '}
-          <Time atMs={scaled.changedAtMs} />: <Message text={scaled.reason} />
+          Scaled from {scaled.previousReplicas} to {scaled.replicas} (
+          <Time atMs={scaled.changedAtMs} />
+          ): <Message text={scaled.reason} />
         </p>
       )}
     </Section>

@@ -9,6 +9,7 @@ import { paths } from '../../model/paths.ts';
 import { newestFirst } from '../../model/slots.ts';
 import { hasEnded, taskReason, taskState } from '../../model/states.ts';
 import { rankOf } from '../../model/tone.ts';
+import type { State } from '../../model/tone.ts';
 import { ActionLink } from '../../ui/action.tsx';
 import { nodesById } from '../../ui/cluster.ts';
 import { NodeLink } from '../../ui/links.tsx';
@@ -21,6 +22,9 @@ const hostOf = ({ nodeId }: Task): string => nodesById.value.get(nodeId)?.name ?
 
 /** `web.3`, or `web.host1` for a global service. */
 export const taskTitle = (task: Task): string => `${task.serviceName}.${task.slot || hostOf(task)}`;
+
+export const stateOfTask = (task: Task): State =>
+  taskState(task, live.nodes.value.get(task.nodeId));
 
 export const stackOfTask = ({ serviceId }: Task): string =>
   live.services.value.get(serviceId)?.spec?.labels[stackLabel] ?? '';
@@ -68,8 +72,8 @@ const columns: readonly Column<Task>[] = [
   },
   {
     title: 'State',
-    sort: (task) => rankOf(taskState(task).tone),
-    cell: (task) => <Status {...taskState(task)} />,
+    sort: (task) => rankOf(stateOfTask(task).tone),
+    cell: (task) => <Status {...stateOfTask(task)} />,
   },
   { title: 'Node', sort: hostOf, cell: ({ nodeId }) => <NodeLink id={nodeId} /> },
   {

@@ -8,7 +8,7 @@ import { call, live, useQuery } from '../../api/index.ts';
 import { tsctl } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
 import type { Params } from '../../model/paths.ts';
-import { hasEnded, hasFailed, taskReason, taskState } from '../../model/states.ts';
+import { hasEnded, hasFailed, taskReason } from '../../model/states.ts';
 import { NodeLink } from '../../ui/links.tsx';
 import { Facts, Page, Section } from '../../ui/page.tsx';
 import { Loaded, Missing } from '../../ui/states.tsx';
@@ -16,7 +16,7 @@ import { Status } from '../../ui/status.tsx';
 import { Message, Time } from '../../ui/text.tsx';
 import { Graphs } from '../usage/graphs.tsx';
 import { TaskFailure } from './task-failure.tsx';
-import { TaskLinks, stackOfTask, taskTitle } from './task-table.tsx';
+import { TaskLinks, stackOfTask, stateOfTask, taskTitle } from './task-table.tsx';
 import { Explanation } from './why.tsx';
 
 const periodMs = 3000;
@@ -51,7 +51,7 @@ function TaskPage({ task }: { readonly task: Task }): JSX.Element {
     <Page
       title={taskTitle(task)}
       crumbs={crumbs}
-      status={<Status {...taskState(task)} isBadge />}
+      status={<Status {...stateOfTask(task)} isBadge />}
       actions={<TaskLinks task={task} />}
     >
       <div class="card padded">

@@ -106,8 +106,9 @@ export function Graphs(props: GraphsProps): JSX.Element {
           if (graphs.length === 0)
             return (
               <p class="card padded muted">
-                Nothing has run in this time, or its first sample is still to come. Nodes take one
-                every 10 seconds, and keep them for a day.
+                {silent.length > 0
+                  ? 'Each node keeps its own samples, so they are missing until it is back.'
+                  : 'Nothing has run in this time, or the first sample is still to come: nodes take one every 10 seconds.'}
               </p>
             );
           return (
