@@ -1,9 +1,12 @@
 /** An operator's day in Chromium, with three real managers: at a gateway route, at a manager's port, and through tsctl. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import { pipeline } from 'node:stream';
 import test from 'ava';
 import type { Browser, Locator } from 'playwright-core';
-import { hostAddress } from '#cli/lab/names';
+import { hostAddress, hostNumber } from '#cli/lab/names';
 import { loadLab } from '#cli/lab/state-io';
 import type { AuditRecord } from '#proto';
 import { chromiumPath, launchBrowser, Tab } from '#test/_support/dashboard/browser';
@@ -15,9 +18,17 @@ const name = 'tessera.test';
 
 let lab: Lab;
 let browser: Browser;
-/** host1 leads, and is drained and lost. The browser reaches the route at host2. */
-let addresses: readonly string[];
+let addressOf: (host: string) => string;
+/** The host whose proxy the browser reaches under `name`. */
+let entryHost = 'host2';
 let alice: Tab;
+
+/** Stands for the DNS record of `name`. */
+const connections = new Set<Socket>();
+const balancer = createServer((client) => {
+  connections.add(client);
+  pipeline(client, connect(443, addressOf(entryHost)), client, () => connections.delete(client));
+}).unref();
 
 const composeFile = (script: string): string => `services:
   web:
@@ -60,12 +71,14 @@ test.before('three managers with a gateway, and a browser', async () => {
   lab = await Lab.up('dashboard', 3, 3);
   await lab.setHeartbeat('long');
   const { index } = loadLab(labsRoot, lab.name);
-  addresses = [1, 2, 3].map((host) => hostAddress(index, host));
+  addressOf = (host) => hostAddress(index, hostNumber(host, 3));
   await poll('the gateway', () =>
     tsctl(`cluster update --gateway-port 7443 --gateway-route ${name}`),
   );
+  await once(balancer.listen(0, '127.0.0.1'), 'listening');
+  const { port } = balancer.address() as AddressInfo;
   browser = await launchBrowser(chromiumPath, [
-    `--host-resolver-rules=MAP ${name} ${addresses[1]}`,
+    `--host-resolver-rules=MAP ${name} 127.0.0.1:${port}`,
   ]);
   await poll('the route', () =>
     lab.exec('host2', [
@@ -78,7 +91,7 @@ test.before('three managers with a gateway, and a browser', async () => {
       '-H',
       'Accept: text/html',
       '--resolve',
-      `${name}:443:${addresses[1]}`,
+      `${name}:443:${addressOf('host2')}`,
       `https://${name}/`,
     ]),
   );
@@ -157,7 +170,7 @@ test.serial('what is typed in a terminal runs in the task', async (t) => {
 });
 
 test.serial('a viewer can change nothing, and is logged out when removed', async (t) => {
-  const link = (await linkFor('victor', 'viewer')).replace(name, `${addresses[2]}:7443`);
+  const link = (await linkFor('victor', 'viewer')).replace(name, `${addressOf('host3')}:7443`);
   const victor = await Tab.open(browser, link);
   await victor.settled();
   for (const [path, labels] of [
@@ -206,26 +219,31 @@ test.serial('tsctl serves the dashboard of a lab', async (t) => {
 });
 
 test.serial('a node is drained', async (t) => {
-  await alice.visit('/nodes/host1');
+  await alice.visit('/nodes/host3');
   await button(alice, 'Drain').click();
-  await see(alice, 'tsctl node drain host1');
+  await see(alice, 'tsctl node drain host3');
   await alice.settled();
   await alice.audit();
   await button(alice, 'Drain').click();
   await button(alice, 'Uncordon').waitFor();
-  await lab.awaitRunning('shop_web', 3, { hosts: ['host2', 'host3'] });
+  await lab.awaitRunning('shop_web', 3, { hosts: ['host1', 'host2'] });
   t.deepEqual(alice.problems, []);
 });
 
 test.serial('the page and its session outlast the leader', async (t) => {
   const { page } = alice;
-  const leader = /^(host\d).*Leader/m.exec(
-    await tsctl('node ls --format {{.Hostname}}:{{.ManagerStatus}}'),
-  )?.[1];
-  t.is(leader, 'host1');
+  const leader = await poll('a leader', async () => {
+    const rows = await tsctl('node ls --format {{.Hostname}}:{{.ManagerStatus}}');
+    return /^(host\d):Leader/m.exec(rows)?.[1];
+  });
+  const others = lab.hosts.filter((host) => host !== leader);
+  await page.goto('about:blank');
+  entryHost = leader === 'host2' ? 'host1' : 'host2';
+  for (const client of connections) client.destroy();
+  await lab.setHeartbeat('default');
   await alice.visit('/nodes');
   await page.evaluate('window.isSamePage = true');
-  new LabFaults(lab).cutPower('host1');
+  new LabFaults(lab).cutPower(leader);
   await page
     .getByText(/unreachable|down/i)
     .first()
@@ -235,7 +253,7 @@ test.serial('the page and its session outlast the leader', async (t) => {
   await button(alice, 'Scale').click();
   await page.getByLabel('Replicas').fill('4');
   await page.keyboard.press('Enter');
-  await lab.awaitRunning('shop_web', 4, { hosts: ['host2', 'host3'] });
+  await lab.awaitRunning('shop_web', 4, { hosts: others });
   t.true(await page.evaluate('window.isSamePage'));
   // The browser itself reports an attempt that a proxy has passed to the lost manager.
   t.deepEqual(

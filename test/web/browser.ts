@@ -117,7 +117,7 @@ test.serial('markup in names, labels, variables, logs and errors stays text', as
   ];
   for (const path of [...shown, `/services/${encodeURIComponent(markup)}`]) {
     await tab.visit(path);
-    await tab.page.getByText(markup).first().waitFor();
+    await t.notThrowsAsync(tab.page.getByText(markup).first().waitFor(), path);
     t.is(await tab.page.locator('#injected, #app img, #app script').count(), 0, path);
   }
   for (const path of await pathsOf(tab, 'refused')) {

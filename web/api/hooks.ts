@@ -1,5 +1,5 @@
 /** Reads for components: of anything that `live` does not have. */
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { listTasks } from '#client/lists';
 import { isTransient } from '#client/reconnect';
 import { Wakeup, sleep } from '#lib';
@@ -48,12 +48,14 @@ function useFeed<T>(
   return state.owner === owner ? state : empty;
 }
 
-/** Runs `read`, which must depend only on `keys`, and again after a reconnect and as the options say. One read runs at a time. */
+/** Runs `read`, starting empty when `keys` change, and again after a reconnect and as the options say. One read runs at a time. */
 export function useQuery<T>(
   read: (signal: AbortSignal) => Promise<T>,
   keys: readonly unknown[],
   { everyMs, refreshOn = [] }: QueryOptions = {},
 ): Query<T> & { readonly reload: () => void } {
+  const latest = useRef(read);
+  latest.current = read;
   const due = useMemo(() => new Wakeup(), [...keys]);
   useEffect(() => due.trigger(), [due, generation.value, ...refreshOn]);
   const query = useFeed<T>(keys, async (show, signal) => {
@@ -64,7 +66,7 @@ export function useQuery<T>(
       timer?.cancel();
       let nextMs = everyMs;
       try {
-        show({ data: await read(signal), error: undefined });
+        show({ data: await latest.current(signal), error: undefined });
       } catch (error) {
         show({ error: error as Error });
         if (isTransient(error)) nextMs = retryMs;
