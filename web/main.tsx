@@ -12,6 +12,7 @@ import './style/components.css';
 import './style/shell.css';
 import './style/views.css';
 import './style/tools.css';
+import './style/lists.css';
 
 applyTheme();
 followLinks();

@@ -50,12 +50,12 @@ export interface Conversion {
 
 const unnamed = 'unnamed-stack';
 /** The loader works with absolute paths. This one is deep enough for those that start with `..`. */
-const folder = `/a/b/c/d/${unnamed}`;
+const folder = `/in-browser/a/b/c/${unnamed}`;
 const fileName = 'compose.yaml';
 
 function findingOf(message: string, isError: boolean): Finding {
   const text = message
-    .replaceAll(`${folder}/`, '')
+    .replaceAll(/\/in-browser\/[^\s:']*/g, shownPath)
     .replaceAll(`${unnamed}_`, '')
     .replace(/: no such file\b/, ': a browser cannot read it, so choose it under Files');
   const [place = '', line = '0'] = /^compose\.yaml:(\d+)(?::\d+)?: /.exec(text) ?? [];
@@ -73,7 +73,7 @@ function requireMounted({ project, isLocal, withLocation }: ReadProject, draft: 
 }
 
 const shownPath = (path: string): string =>
-  path.startsWith('/a/') ? relative(folder, path) || '.' : path;
+  path.startsWith('/in-browser/') ? relative(folder, path) || '.' : path;
 
 function buildNotes({ project, withLocation }: ReadProject): string[] {
   return Object.entries(project.services).flatMap(([key, { build, image }]) =>

@@ -29,6 +29,15 @@ export const routes: readonly Route[] = [
   { pattern: '/nodes', load: () => import('../views/nodes/nodes.tsx') },
   { pattern: '/nodes/:name', load: () => import('../views/nodes/node.tsx') },
   { pattern: '/simulate', load: () => import('../views/nodes/loss.tsx') },
+  { pattern: '/jobs', load: () => import('../views/data/jobs.tsx') },
+  { pattern: '/routes', load: () => import('../views/data/routes.tsx') },
+  { pattern: '/volumes', load: () => import('../views/data/volumes.tsx') },
+  { pattern: '/secrets', load: () => import('../views/data/secrets.tsx') },
+  { pattern: '/alerts', load: () => import('../views/activity/alerts.tsx') },
+  { pattern: '/events', load: () => import('../views/activity/events.tsx') },
+  { pattern: '/audit', load: () => import('../views/activity/audit.tsx') },
+  { pattern: '/users', load: () => import('../views/access/users.tsx') },
+  { pattern: '/tokens', load: () => import('../views/access/tokens.tsx') },
 ];
 
 export interface NavEntry {

@@ -1,5 +1,5 @@
 import { LoginRule, toJson } from '#proto';
-import { grantCells } from '../../access/grants.ts';
+import { grantCells } from '#spec/grants';
 import { listProviders, providerName } from '../../access/providers.ts';
 import type { CommandModule } from '../../command.ts';
 import { addListFlags } from '../../flags/shared-flags.ts';

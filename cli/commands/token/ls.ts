@@ -1,7 +1,7 @@
 import { listTokens } from '#client/lists';
 import { TokenDetails, toJson } from '#proto';
 import { expiryText } from '../../access/expiry.ts';
-import { grantCells } from '../../access/grants.ts';
+import { grantCells } from '#spec/grants';
 import type { CommandModule } from '../../command.ts';
 import { addListFlags } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';

@@ -2,7 +2,7 @@ import { shortId } from '#lib';
 import { ControlService, CredentialKind, UserDetails } from '#proto';
 import { ago } from '#spec/units';
 import { expiryText } from '../../access/expiry.ts';
-import { grantCells } from '../../access/grants.ts';
+import { grantCells } from '#spec/grants';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { addFormatFlag } from '../../output/format.ts';

@@ -1,7 +1,7 @@
 import { listUsers } from '#client/lists';
 import { UserDetails, toJson } from '#proto';
 import { ago } from '#spec/units';
-import { grantCells } from '../../access/grants.ts';
+import { grantCells } from '#spec/grants';
 import type { CommandModule } from '../../command.ts';
 import { addListFlags } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';

@@ -4,7 +4,7 @@
  *   screenshots.ts serve [--calm]    keeps a cluster running, which later calls use; Ctrl-C stops it
  *   screenshots.ts [OPTION...] VIEW...
  *
- * A VIEW is a path, and steps after `::`, each of which is `click=TEXT`, `press=KEY`, `type=TEXT`, `wait=MS` or `see=TEXT`:
+ * A VIEW is a path, and steps after `::`, each of which is `click=TEXT`, `focus=LABEL`, `press=KEY`, `type=TEXT`, `wait=MS` or `see=TEXT`:
  * '/services/shop_web::click=Scale'. The options are --dark, --phone, --full (the whole page), --axe, --role ROLE,
  * --scale FACTOR, --calm (nothing fails), --host HOST (a cluster, as for tsctl), --out FOLDER (default build/screenshots)
  * and, for one view, --as FILE.
@@ -55,6 +55,7 @@ async function perform(page: Page, step: string): Promise<void> {
   const [, kind, value = ''] = /^(\w+)=(.*)$/s.exec(step) ?? [];
   const named = (role: 'button' | 'link') => page.getByRole(role, { name: value });
   if (kind === 'click') await named('button').or(named('link')).last().click();
+  else if (kind === 'focus') await page.getByLabel(value, { exact: true }).focus();
   else if (kind === 'press') await page.keyboard.press(value);
   else if (kind === 'type') await page.keyboard.insertText(value);
   else if (kind === 'wait') await page.waitForTimeout(Number(value));

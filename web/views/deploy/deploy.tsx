@@ -6,9 +6,9 @@ import { requireContentSupport } from '#client/stack/deployed-stack';
 import { UsageError, hasCode, messageOf } from '#lib';
 import { ChangePlan, ControlService, DeployStackRequest } from '#proto';
 import { withHiddenValues } from '#spec/plan/hidden-values';
-import { call, can, connection, useQuery } from '../../api/index.ts';
+import { call, can, connection } from '../../api/index.ts';
 import { convertDraft } from '../../model/draft.ts';
-import type { Draft } from '../../model/draft.ts';
+import type { Conversion, Draft } from '../../model/draft.ts';
 import { tsctl } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
 import { ActionButton } from '../../ui/action.tsx';
@@ -48,6 +48,18 @@ async function planOf(draft: Draft): Promise<Planned> {
   const plan = withHiddenValues(answer.plan ?? ChangePlan.create(), hidden);
   const warnings = [...texts, ...plan.warnings];
   return { name: spec.name, plan: { ...plan, warnings }, sealed: answer.sealed };
+}
+
+/** The last result stays until the next one is there. Undefined for an empty file. */
+function useConversion(draft: Draft): Conversion | undefined {
+  const [conversion, setConversion] = useState<Conversion>();
+  useEffect(() => {
+    let isCurrent = true;
+    if (draft.text.trim() === '') setConversion(undefined);
+    else convertDraft(draft).then((next) => isCurrent && setConversion(next), reportError);
+    return () => void (isCurrent = false);
+  }, [draft]);
+  return conversion;
 }
 
 function Steps({ current }: { readonly current: number }): JSX.Element {
@@ -92,9 +104,7 @@ function Prepare({ stack }: { readonly stack: string }): JSX.Element {
     },
   );
   useEffect(() => void drafts.set(stack, draft), [draft]);
-  const settled = useSettled(draft);
-  const check = async () => (settled.text.trim() === '' ? undefined : await convertDraft(settled));
-  const { data: conversion } = useQuery(check, [], { refreshOn: [settled] });
+  const conversion = useConversion(useSettled(draft));
   const [planned, setPlanned] = useState<Planned>();
   const [running, setRunning] = useState<Work>();
   const [failure, setFailure] = useState<{ readonly work: Work; readonly error: unknown }>();

@@ -81,7 +81,7 @@ export function Edit(props: {
             <span>Stack name</span>
             <input
               value={draft.name}
-              placeholder={name || 'shop'}
+              placeholder={name || 'For example: shop'}
               spellcheck={false}
               autocapitalize="off"
               onInput={(event) => onChange({ name: event.currentTarget.value.trim() })}

@@ -28,7 +28,7 @@ interface PaneProps {
 }
 
 /** Red is left to the lines themselves. */
-const labelColours = ['blue', 'magenta', 'cyan', 'green', 'yellow'];
+const labelColours = ['blue', 'magenta', 'cyan', 'green', 'yellow', 'grey'];
 /** With fewer columns, the time and the task have a row of their own. */
 const narrowColumns = 80;
 const spareRows = 10;

@@ -91,7 +91,7 @@ function countText({ lines, dropped }: Logs, { tail = linesMax }: LogOptions): s
   const count = counted(lines.length, 'line');
   if (dropped > 0) return `The newest ${count} of ${numberText(dropped + lines.length)}`;
   return tail < linesMax && lines.length >= tail
-    ? `${count}, from the last ${numberText(tail)} of each task on`
+    ? `${count}; at most ${numberText(tail)} earlier ones of each task`
     : count;
 }
 

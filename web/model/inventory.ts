@@ -1,0 +1,109 @@
+/** The states of volumes, routes and certificates, and which services use what. */
+import { isIdle } from '#client/routes/findings';
+import { CertificateState, NodeState, isMissing } from '#proto';
+import type { CertificateStatus, ContainerSpec, Node, RouteStatus, Service, Volume } from '#proto';
+import { nameOf } from './objects.ts';
+import type { State } from './tone.ts';
+
+/** With a sentence about it, which may be empty. */
+export type Noted = State & { readonly note: string };
+
+const noted = (tone: State['tone'], text: string, note = ''): Noted => ({ tone, text, note });
+
+/** `node`: the one that has its data. */
+export function volumeState(volume: Volume, node: Node | undefined): Noted {
+  const { isRemoving, search, move, nodeId, spec } = volume;
+  if (isRemoving) return noted('idle', 'Removing');
+  if (search !== undefined) return noted('warn', 'Searching', 'its newest copy is not known yet');
+  if (nodeId === '')
+    return Object.keys(spec?.options ?? {}).length > 0
+      ? noted('ok', 'External', 'each node mounts it')
+      : noted('idle', 'Not used yet');
+  if (isMissing(volume, node)) return noted('bad', 'Data missing');
+  if (node === undefined) return noted('bad', 'Node removed');
+  if (node.status?.state === NodeState.DOWN) return noted('bad', 'Node down');
+  if (move !== undefined) return noted(move.error === '' ? 'busy' : 'warn', 'Moving', move.error);
+  return noted('ok', 'Ready');
+}
+
+/** A backup is overdue once a whole further period has passed. */
+export function backupState({ spec, lastBackup, meta }: Volume, nowMs: number): Noted {
+  const { atMs = 0, error = '' } = lastBackup ?? {};
+  if (spec?.backup === undefined) return noted('idle', 'No schedule');
+  if (error !== '') return noted('bad', 'Failing', error);
+  if (nowMs - (atMs || (meta?.updatedAtMs ?? nowMs)) > 2 * spec.backup.periodMs)
+    return noted('warn', 'Overdue');
+  return atMs === 0 ? noted('busy', 'None yet') : noted('ok', 'Backed up');
+}
+
+export function routeState(status: RouteStatus): Noted {
+  const { route, readyTasks, desiredTasks, problems } = status;
+  const problem = problems[0]?.problem?.what;
+  const isServed = route?.redirect !== undefined || readyTasks > 0;
+  if (!isServed && isIdle(status)) return noted('idle', 'Idle', 'the next request starts a task');
+  if (!isServed) return noted(desiredTasks === 0 ? 'idle' : 'bad', 'No ready task', problem);
+  return problem === undefined ? noted('ok', 'Serving') : noted('warn', 'Impaired', problem);
+}
+
+const certificateStates: Readonly<Record<CertificateState, State>> = {
+  [CertificateState.PENDING]: { tone: 'busy', text: 'Pending' },
+  [CertificateState.VALID]: { tone: 'ok', text: 'Valid' },
+  [CertificateState.RENEWING]: { tone: 'busy', text: 'Renewing' },
+  [CertificateState.FAILING]: { tone: 'warn', text: 'Failing' },
+  [CertificateState.EXPIRED]: { tone: 'bad', text: 'Expired' },
+  [CertificateState.UNUSED]: { tone: 'idle', text: 'Unused' },
+};
+
+export function certificateState(certificate: CertificateStatus | undefined): Noted {
+  if (certificate === undefined) return noted('idle', 'Plain HTTP');
+  const { state, warning, lastError, message } = certificate;
+  const { tone, text } = certificateStates[state];
+  return noted(tone === 'ok' && warning ? 'warn' : tone, text, lastError || warning || message);
+}
+
+const containersOf = ({ spec }: Service): readonly ContainerSpec[] => [
+  ...(spec?.task?.containers ?? []),
+  ...(spec?.task?.initContainers ?? []),
+];
+
+/** The names of the services that refer to something, by its name. */
+export function usersOf(
+  services: Iterable<Service>,
+  kind: 'mounts' | 'secrets' | 'configs',
+): ReadonlyMap<string, readonly string[]> {
+  const users = new Map<string, string[]>();
+  for (const service of services) {
+    const names = containersOf(service).flatMap((container) =>
+      kind === 'mounts'
+        ? container.mounts.map(({ source }) => source)
+        : container[kind].map(({ name }) => name),
+    );
+    const routes = kind === 'secrets' ? (service.spec?.routes ?? []) : [];
+    names.push(...routes.flatMap((route) => [route.basicAuthSecret, route.certificateSecret]));
+    for (const name of new Set(names))
+      users.set(name, [...(users.get(name) ?? []), nameOf(service)]);
+  }
+  users.delete('');
+  return users;
+}
+
+/** The services that mount a volume, also as one of those that a template such as `data-{{.Task.Slot}}` names. */
+export function volumeUsers(
+  users: ReadonlyMap<string, readonly string[]>,
+): (name: string) => string[] {
+  const templates = [...users]
+    .filter(([source]) => source.includes('{{'))
+    .map(([source, names]) => ({
+      start: source.slice(0, source.indexOf('{{')),
+      end: source.slice(source.lastIndexOf('}}') + 2),
+      names,
+    }));
+  return (name) => [
+    ...(users.get(name) ?? []),
+    ...templates.flatMap(({ start, end, names }) =>
+      name.startsWith(start) && name.endsWith(end)
+        ? names.filter((service) => start + end !== '' || name.includes(service))
+        : [],
+    ),
+  ];
+}
