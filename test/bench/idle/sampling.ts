@@ -5,9 +5,10 @@
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import { readText } from '#agent/host/optional-files-io';
 import { fileStorage } from '#agent/host/storage-io';
 import { History } from '#agent/usage/history';
 import { ownNode } from '#agent/usage/read-history';
@@ -24,10 +25,14 @@ export const sampledTasks = 30;
 const processorMax = 0.2;
 const memoryMaxMiB = 10;
 
-/** With cgroups v1, all controllers have the same path. */
-function cgroupOf({ pid }: RuntimeTask): string {
-  const text = readFileSync(`/proc/${pid}/cgroup`, 'utf8');
-  return (/^\d+:memory:(.*)$/m.exec(text) ?? /^0::(.*)$/m.exec(text))?.[1] ?? '';
+/** The cgroups of these containers as this machine sees them. With cgroups v1, all controllers have the same path. */
+function cgroupsOf(containers: readonly RuntimeTask[]): readonly string[] {
+  const ids = new Set(containers.map(({ id }) => id));
+  const paths = readdirSync('/proc').map((pid) => {
+    const text = readText(`/proc/${pid}/cgroup`);
+    return (/^\d+:memory:(.*)$/m.exec(text) ?? /^0::(.*)$/m.exec(text))?.[1] ?? '';
+  });
+  return [...new Set(paths)].filter((path) => ids.has(basename(path)));
 }
 
 /** Each task belongs to a service of its own, which takes the most memory. */
@@ -60,7 +65,7 @@ async function runSampler(job: SamplerJob): Promise<SamplerCost> {
 }
 
 export async function measureSampling(running: readonly RuntimeTask[]): Promise<Row[]> {
-  const cgroups = running.slice(0, sampledTasks).map(cgroupOf);
+  const cgroups = cgroupsOf(running.slice(0, sampledTasks));
   const directory = mkdtempSync(join(tmpdir(), 'tessera-sampling-'));
   try {
     const storage = fileStorage(directory, new FileKey(new Uint8Array(32)), silentLogger);
