@@ -10,12 +10,16 @@ import type { FileCipher } from './encrypted-file.ts';
 import { agentStateBytesMax } from './storage-port.ts';
 import type { AgentStorage } from './storage-port.ts';
 
-/** Files are encrypted, since they contain secrets, registry passwords and task environments. Each is replaced atomically. */
+/**
+ * Files are encrypted, since they contain secrets, registry passwords and task environments. The exception is the usage
+ * history: it has only ids and numbers, and encrypting it would take several times its size in memory. Each file is
+ * replaced atomically.
+ */
 export function fileStorage(directory: string, cipher: FileCipher, log: Logger): AgentStorage {
   const assignments = new StateFile(directory, 'assignments', AgentState, cipher, log);
   const networks = new StateFile(directory, 'networks', NetworkState, cipher, log);
   const payloads = new StateFile(directory, 'secrets', PayloadState, cipher, log);
-  const usage = new StateFile(directory, 'usage', UsageState, cipher, log);
+  const usage = new StateFile(directory, 'usage', UsageState, undefined, log);
   return {
     load: () => assignments.load(),
     save: (state) => assignments.save(state),
@@ -54,7 +58,7 @@ class StateFile<S> {
   readonly #directory: string;
   readonly #what: string;
   readonly #codec: MessageCodec<S>;
-  readonly #cipher: FileCipher;
+  readonly #cipher: FileCipher | undefined;
   readonly #log: Logger;
   readonly #path: string;
 
@@ -62,7 +66,7 @@ class StateFile<S> {
     directory: string,
     what: string,
     codec: MessageCodec<S>,
-    cipher: FileCipher,
+    cipher: FileCipher | undefined,
     log: Logger,
   ) {
     this.#directory = directory;
@@ -86,7 +90,11 @@ class StateFile<S> {
       });
       return undefined;
     }
-    const { plain, wasEncrypted } = decryptFile(this.#cipher, this.#what, path, bytes);
+    const cipher = this.#cipher;
+    const { plain, wasEncrypted } =
+      cipher === undefined
+        ? { plain: bytes, wasEncrypted: false }
+        : decryptFile(cipher, this.#what, path, bytes);
     let state: S;
     try {
       if (plain === undefined) throw new Error('it was encrypted with another key, or is damaged');
@@ -95,7 +103,7 @@ class StateFile<S> {
       this.#log.error(`saved ${this.#what} are damaged, continuing without`, { path, err: error });
       return undefined;
     }
-    if (!wasEncrypted)
+    if (cipher !== undefined && !wasEncrypted)
       await this.save(state).catch((error: unknown) =>
         this.#log.warn(`encrypting saved ${this.#what} failed`, { path, err: error }),
       );
@@ -114,7 +122,8 @@ class StateFile<S> {
       await makeFolders(this.#directory, 0o700);
       const file = await open(temporary, 'w', 0o600);
       try {
-        await file.writeFile(encryptFile(this.#cipher, this.#what, bytes));
+        const cipher = this.#cipher;
+        await file.writeFile(cipher === undefined ? bytes : encryptFile(cipher, this.#what, bytes));
         await file.datasync();
       } finally {
         await file.close();

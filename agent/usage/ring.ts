@@ -80,14 +80,19 @@ export class Ring {
     };
   }
 
-  /** Ignores rows that do not fit this ring. */
+  /** Ignores rows that do not fit this ring, or are damaged. */
   restore({ firstStep, rows }: SavedRing): void {
     const count = rows.length / Float32Array.BYTES_PER_ELEMENT / this.#width;
     if (!Number.isInteger(count) || count === 0 || count > this.#rowsMax) return;
+    const values = new Float32Array(count * this.#width);
+    const bytes = new Uint8Array(values.buffer);
+    const olderBytes = (count - (firstStep % count)) * this.#width * values.BYTES_PER_ELEMENT;
+    bytes.set(rows.subarray(0, olderBytes), bytes.length - olderBytes);
+    bytes.set(rows.subarray(olderBytes));
+    if (!values.every((value) => value >= 0 && value < Infinity)) return;
+    this.#values = values;
     this.#first = firstStep;
     this.#end = firstStep + count;
-    // A copy, because the bytes may not be aligned.
-    this.#layOut(new Float32Array(new Uint8Array(rows).buffer), count);
   }
 
   #offsetOf(step: number): number {

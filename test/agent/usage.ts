@@ -193,7 +193,7 @@ test('a crash loop displaces only its own tasks, and everything expires after a 
   t.deepEqual(history.save(), []);
 });
 
-test('saved series of unknown kinds, with other columns or with cut rows are left out', (t) => {
+test('saved series of unknown kinds, with other columns or with damaged rows are left out', (t) => {
   const history = new History();
   history.add('task', { id: 'a' }, 1e9, {
     cpus: 1,
@@ -206,6 +206,11 @@ test('saved series of unknown kinds, with other columns or with cut rows are lef
   restored.restore([
     saved,
     { ...saved, id: 'b', kind: 'disk' },
+    {
+      ...saved,
+      id: 'e',
+      rings: saved.rings.map((ring) => ({ ...ring, rows: ring.rows.map(() => 255) })),
+    },
     { ...saved, id: 'c', columns: saved.columns.toReversed() },
     {
       ...saved,

@@ -44,7 +44,7 @@ async function cpuMsOf(work: () => Promise<unknown>): Promise<number> {
   return (user + system) / 1_000;
 }
 
-// Every agent writes encrypted files, so the first use of OpenSSL and of the thread pool is no cost of sampling.
+// Every agent writes its state, so the first use of files and of the thread pool is no cost of sampling.
 await storage.save(AgentState.create());
 // Memory that is left from loading the modules would be reused, and hide some of the growth.
 const { gc } = globalThis as unknown as { readonly gc: (options: object) => void };

@@ -1,7 +1,7 @@
 /**
  * What sampling adds to a node. The difference between two daemons would be lost in the noise of their garbage
  * collectors, so the agent's sampler runs alone in a process with the daemon's flags: on the cgroups of real containers,
- * with a full day of history in an encrypted file.
+ * with a full day of history that it loads and saves.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -83,6 +83,9 @@ async function filled(): Promise<TestControl> {
 
 /** Requests with each name in the fields that name an object. */
 function requestsOf({ request }: AnyMethod): readonly unknown[] {
+  // No name is both a service and a node, and a service would wait for nodes to connect.
+  if (request === ControlService.getUsageHistory.request)
+    return [ControlService.getUsageHistory.request.create({ refs: ['t1'] })];
   const named = request.fields.filter(
     ({ name, type, shape }) =>
       type === 'string' && /ref|name|registry/i.test(name) && shape !== 'map',
