@@ -8,6 +8,7 @@ import { followLinks } from './ui/location.ts';
 import 'uplot/dist/uPlot.min.css';
 import './style/tokens.css';
 import './style/base.css';
+import './style/controls.css';
 import './style/components.css';
 import './style/shell.css';
 import './style/views.css';

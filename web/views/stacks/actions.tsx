@@ -20,6 +20,7 @@ export function RollBackStack({
     <Action
       label={revision === undefined ? 'Roll back' : `Roll back to ${revision}`}
       icon="undo"
+      {...(revision !== undefined && { look: 'quiet' })}
       verdict={can('stack', 'rollback', stack.name)}
       dialog={
         <PlannedRollBack

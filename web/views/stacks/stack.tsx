@@ -119,7 +119,9 @@ function Revisions({ stack }: { readonly stack: Stack }): JSX.Element {
         number === stack.revision ? (
           <span class="muted">current</span>
         ) : (
-          <RollBackStack stack={stack} revision={number} />
+          <span class="row-actions">
+            <RollBackStack stack={stack} revision={number} />
+          </span>
         ),
     },
   ];
@@ -164,8 +166,8 @@ export function View({ name = '', tab }: Params): JSX.Element {
       {stack !== undefined && <RunActions stack={stack} />}
       {stack !== undefined && stack.revision > 1 && <RollBackStack stack={stack} />}
       <ActionLink
-        label="Change"
-        icon="edit"
+        label="Deploy"
+        icon="deploy"
         look="primary"
         href={paths.deploy(name)}
         verdict={can('stack', 'deploy', name)}

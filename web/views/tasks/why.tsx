@@ -29,7 +29,7 @@ function Verdict({ verdict }: { readonly verdict: NodeVerdict }): JSX.Element {
   return (
     <>
       <span>{filter === '' ? <Status tone="ok" text="Suitable" /> : reasons.join('; ')}</span>{' '}
-      <span class="muted small">{details.filter(Boolean).join(' · ')}</span>
+      <span class="muted small">{details.filter(Boolean).map((text) => `· ${text} `)}</span>
     </>
   );
 }
