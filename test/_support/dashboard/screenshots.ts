@@ -6,7 +6,7 @@
  *
  * A VIEW is a path, and steps after `::`, each of which is `click=TEXT`, `focus=LABEL`, `press=KEY`, `type=TEXT`, `wait=MS` or `see=TEXT`:
  * '/services/shop_web::click=Scale'. The options are --dark, --phone, --full (the whole page), --axe, --role ROLE,
- * --scale FACTOR, --calm (nothing fails), --host HOST (a cluster, as for tsctl), --out FOLDER (default build/screenshots)
+ * --scale FACTOR, --calm (no failure, no canary), --host HOST (a cluster, as for tsctl), --out FOLDER (default build/screenshots)
  * and, for one view, --as FILE.
  */
 import { once } from 'node:events';
@@ -40,7 +40,11 @@ const { values: options, positionals: views } = parseArgs({
 
 async function startCluster(): Promise<{ socket: string; close(): Promise<void> }> {
   const cluster = await (await import('./example-cluster.ts')).startExampleCluster();
-  if (!options.calm) await cluster.addTrouble();
+  if (!options.calm) {
+    const canary = '--update-canary 2 --image registry.example.com/shop/web:2.16.0';
+    await cluster.lab.tsctl(`service update ${canary} shop_web`.split(' '));
+    await cluster.addTrouble();
+  }
   return { socket: cluster.lab.daemon('host1').socket, close: () => cluster.close() };
 }
 
