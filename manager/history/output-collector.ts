@@ -5,6 +5,7 @@ import { LogChunk, LogOptions, TaskOutput, TaskState, WorkLogs } from '#proto';
 import type { Task } from '#proto';
 import { printable } from '../agent-requests/index.ts';
 import type { AgentExchange, AgentRequestRouter } from '../agent-requests/index.ts';
+import { stackLabel } from '#scheduler';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import type { Subscription } from '../store/types.ts';
 import type { History } from './history.ts';
@@ -94,11 +95,12 @@ export class OutputCollector implements LeaderLoop {
     await this.#running;
   }
 
-  #want({ id: taskId, serviceId, nodeId, slot, meta }: Task): void {
+  #want({ id: taskId, serviceId, nodeId, slot, meta, labels }: Task): void {
     const own = this.#wanted.get(serviceId) ?? new Set();
     if (own.size >= outputsPerServiceMax || this.#wanted.size >= outputsMax) return;
     const atMs = meta?.updatedAtMs ?? 0;
-    const output = TaskOutput.create({ taskId, serviceId, nodeId, slot, atMs });
+    const stack = labels[stackLabel] ?? '';
+    const output = TaskOutput.create({ taskId, serviceId, nodeId, slot, atMs, stack });
     const giveUpAtMs = this.#options.clock.monotonic() + connectWaitMs;
     this.#wanted.set(serviceId, own.add({ output, giveUpAtMs, attempts: 0 }));
     this.#wakeup.trigger();

@@ -72,9 +72,13 @@ export class TaskOutputs {
     return bytes && TaskOutput.decode(bytes);
   }
 
-  /** Oldest first; empty if there is none. */
-  async lines(taskId: string): Promise<readonly LogChunk[]> {
-    const { chunks = [], nodeId = '' } = (await this.get(taskId)) ?? {};
+  /** Oldest first; empty if there is none, or if `mayRead` refuses the stack of the task. */
+  async lines(
+    taskId: string,
+    mayRead: (stack: string) => boolean = () => true,
+  ): Promise<readonly LogChunk[]> {
+    const { chunks = [], nodeId = '', stack = '' } = (await this.get(taskId)) ?? {};
+    if (!mayRead(stack)) return [];
     return chunks.map((bytes) => ({ ...LogChunk.decode(bytes), taskId, nodeId }));
   }
 

@@ -18151,6 +18151,7 @@ export interface TaskOutput {
   readonly atMs: number;
   readonly chunks: readonly Uint8Array[];
   readonly slot: number;
+  readonly stack: string;
 }
 export const TaskOutput: MessageCodec<TaskOutput> = {
   typeName: 'tessera.v1.TaskOutput',
@@ -18161,9 +18162,10 @@ export const TaskOutput: MessageCodec<TaskOutput> = {
     { name: 'atMs', number: 4, type: 'uint64', shape: 'one' },
     { name: 'chunks', number: 5, type: 'bytes', shape: 'list' },
     { name: 'slot', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'stack', number: 7, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { taskId: '', serviceId: '', nodeId: '', atMs: 0, chunks: [], slot: 0, ...init };
+    return { taskId: '', serviceId: '', nodeId: '', atMs: 0, chunks: [], slot: 0, stack: '', ...init };
   },
   write(m, w) {
     if (m.taskId !== '') w.uint32(10).string(m.taskId);
@@ -18172,6 +18174,7 @@ export const TaskOutput: MessageCodec<TaskOutput> = {
     if (m.atMs !== 0) w.uint32(32).uint64(safe(m.atMs, 'atMs'));
     for (const v of m.chunks) w.uint32(42).bytes(v);
     if (m.slot !== 0) w.uint32(48).uint32(m.slot);
+    if (m.stack !== '') w.uint32(58).string(m.stack);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -18201,6 +18204,9 @@ export const TaskOutput: MessageCodec<TaskOutput> = {
           break;
         case 6:
           m.slot = r.uint32();
+          break;
+        case 7:
+          m.stack = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -19506,6 +19512,7 @@ export interface CreateLogDrainRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly caPem: string;
   readonly replace: boolean;
+  readonly reset: boolean;
 }
 export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
   typeName: 'tessera.v1.CreateLogDrainRequest',
@@ -19515,9 +19522,10 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
     { name: 'headers', number: 3, type: 'string', shape: 'map' },
     { name: 'caPem', number: 4, type: 'string', shape: 'one' },
     { name: 'replace', number: 5, type: 'bool', shape: 'one' },
+    { name: 'reset', number: 6, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { name: '', url: '', headers: {}, caPem: '', replace: false, ...init };
+    return { name: '', url: '', headers: {}, caPem: '', replace: false, reset: false, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -19530,6 +19538,7 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
     }
     if (m.caPem !== '') w.uint32(34).string(m.caPem);
     if (m.replace !== false) w.uint32(40).bool(m.replace);
+    if (m.reset !== false) w.uint32(48).bool(m.reset);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -19556,6 +19565,9 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
           break;
         case 5:
           m.replace = r.bool();
+          break;
+        case 6:
+          m.reset = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

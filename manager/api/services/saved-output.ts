@@ -4,6 +4,7 @@ import type { LogChunk, LogOptions, TaskOutput } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlOptions } from '../options.ts';
+import type { LogScope } from './log-scope.ts';
 
 /** The chunks that a node would send for these options. */
 async function selected(
@@ -37,7 +38,7 @@ function originOf(tx: ReadTransaction, output: TaskOutput): LogOrigin | undefine
 /** `scope.taskId`: '' = all tasks. `chunks` are those of the nodes; one with an error names a node that has failed. */
 export async function* withSavedOutputs(
   { history, store, work }: ControlOptions,
-  scope: { readonly serviceId: string; readonly taskId: string },
+  scope: LogScope,
   log: LogOptions,
   chunks: AsyncIterable<LogChunk>,
 ): AsyncGenerator<LogChunk> {
@@ -52,7 +53,8 @@ export async function* withSavedOutputs(
       if (!isLost(output.nodeId)) continue;
       unsent.delete(output.taskId);
       const origin = store.view((tx) => originOf(tx, output));
-      const lines = await selected((await history?.outputs.lines(output.taskId)) ?? [], log);
+      const readable = await history?.outputs.lines(output.taskId, scope.mayRead);
+      const lines = await selected(readable ?? [], log);
       if (lines.length > 0) sent.add(output.taskId);
       for (const chunk of lines) yield { ...chunk, origin };
     }

@@ -1,10 +1,13 @@
+import { Readable } from 'node:stream';
 import test from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import type { Clock } from '#lib';
-import { EventGapReason, ListEventsRequest, LogChunk, NodeRole, Role } from '#proto';
+import { EventGapReason, ListEventsRequest, LogChunk, LogOptions, NodeRole, Role } from '#proto';
 import { Alert, AlertState, TaskOutput, TaskState, TaskStatus } from '#proto';
 import type { Caller, EventGap, ListEventsResponse, RecordedEvent } from '#proto';
 import type { Manager } from '#manager';
+import type { ControlOptions } from '#manager/api/options';
+import { withSavedOutputs } from '#manager/api/services/saved-output';
 import { History, readEventPage } from '#manager/history/index';
 import type { HistoryOptions } from '#manager/history/history';
 import type { Store } from '#manager/store/types';
@@ -154,6 +157,21 @@ test('files are encrypted, follow a new key, and those of another format stay', 
   t.is(new TextDecoder().decode((await next.outputs.lines('t1'))[0]?.line), 'panic in t1');
   await run(next.stop());
   t.deepEqual(disk.files().get('events-0-9-0-0-1.2'), new Uint8Array([7]));
+});
+
+test('a saved output is shown only to those who may read the stack that its task ran in', async (t) => {
+  const { clock, store, history, run } = await started();
+  for (const stack of ['a', 'b'])
+    await run(history.share({ ...anOutput(stack, clock.now()), stack }));
+  const options = { history, store } as unknown as ControlOptions;
+  const scope = {
+    serviceId: 's1',
+    taskId: '',
+    isRemoved: false,
+    mayRead: (stack: string) => stack === 'b',
+  };
+  const chunks = withSavedOutputs(options, scope, LogOptions.create(), Readable.from([]));
+  t.deepEqual(await Array.fromAsync(chunks, ({ taskId }) => taskId), ['b']);
 });
 
 test('a service in a crash loop keeps 20 outputs, and displaces no other', async (t) => {
