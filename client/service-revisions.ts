@@ -56,6 +56,7 @@ function shownSpec(
   });
   return {
     ...rest,
+    autoscale: undefined,
     mode: mode?.kind === 'global' ? mode : undefined,
     task: task && {
       ...task,

@@ -1,6 +1,7 @@
 import { listAuditRecords } from '#client/lists';
 import { ClusterError, hasCode } from '#lib';
 import { AuditRecord, toJson } from '#proto';
+import { warner } from '../cli.ts';
 import { parseSince } from '../flags/since.ts';
 import type { CommandModule } from '../command.ts';
 import { addListFlags } from '../flags/shared-flags.ts';
@@ -41,7 +42,8 @@ export const command: CommandModule = {
     ]);
     command.action(async (options: Options) => {
       const { user = '', since } = options;
-      const sinceMs = since === undefined ? 0 : parseSince('--since', since, cli.clock);
+      const sinceMs =
+        since === undefined ? 0 : parseSince('--since', since, cli.clock, warner(cli));
       formatOf(options.format, listFormats);
       const request = { user, sinceMs: Math.max(0, Math.floor(sinceMs)) };
       const items = await listAuditRecords(await cli.connect(), request).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 import type { CommandModule } from '../command.ts';
 import { listNodes } from '#client/lists';
-import { eventTypes } from '#spec/events/describe';
+import { eventActions, eventTypes } from '#spec/events/describe';
 import type { ClusterEvent } from '#spec/events/describe';
 import { readEvents } from '#client/events/event-stream';
 import { filtered } from '../flags/filters.ts';
@@ -38,6 +38,15 @@ function requireTypes(filters: readonly string[] = []): void {
     if (type !== undefined && !eventTypes.some((one) => one === type))
       throw new UsageError(`--filter '${filter}': use one of ${eventTypes.join(', ')}`);
   }
+}
+
+function unknownActions(filters: readonly string[] = []): readonly string[] {
+  return filters.flatMap((filter) => {
+    const [, action] = /^event=(.*)$/.exec(filter) ?? [];
+    if (action === undefined || eventActions.includes(action)) return [];
+    const choices = eventActions.filter((one) => !one.includes(':')).join(', ');
+    return `--filter '${filter}' matches no event: use one of ${choices}`;
+  });
 }
 
 const sorted = (attributes: ClusterEvent['attributes']): [string, string][] =>
@@ -91,20 +100,23 @@ export const command: CommandModule = {
     ]);
     command.action(async (options: Options) => {
       const format = formatOf(options.format, ['text', 'json']);
+      const warn = (text: string): void => cli.terminal.err(`warning: ${text}\n`);
       const timeOf = (flag: string, text: string | undefined): number | undefined =>
-        text === undefined ? undefined : parseSince(flag, text, cli.clock);
+        text === undefined ? undefined : parseSince(flag, text, cli.clock, warn);
       const range = {
         sinceMs: timeOf('--since', options.since),
         untilMs: timeOf('--until', options.until),
       };
       filtered([], options.filter, matchers(new Map()));
       requireTypes(options.filter);
+      for (const text of unknownActions(options.filter)) warn(text);
+      if ((range.sinceMs ?? 0) > (range.untilMs ?? Infinity))
+        warn('--until is earlier than --since, so no event can match: swap them');
       const connection = await cli.connect();
       const nodes = new Map<string, string>();
       if (options.filter?.some((one) => one.startsWith('node=')) === true)
         for (const { id, description } of await listNodes(connection))
           nodes.set(description?.hostname.toLowerCase() ?? id, id);
-      const warn = (text: string): void => cli.terminal.err(`warning: ${text}\n`);
       for await (const event of readEvents(cli, connection, range, warn)) {
         if (event.type === 'node')
           nodes.set((event.attributes['name'] ?? '').toLowerCase(), event.id);

@@ -1,5 +1,6 @@
 /** Flags and help sections that many commands share. */
 import type { Command } from 'commander';
+import { UsageError } from '#lib';
 import { addFormatFlag } from '../output/format.ts';
 import { asCalled } from './swarm-alias.ts';
 
@@ -29,3 +30,11 @@ export function collect(value: string, previous: readonly string[] | undefined):
 
 /** How tsctl names the fields of spec/ in messages. */
 export const flagOf = (name: string): string => `--${name}`;
+
+/** For a flag with one value, where using only the last would lose something unnoticed. */
+export const once =
+  (flag: string) =>
+  (value: string, earlier: string | undefined): string => {
+    if (earlier === undefined) return value;
+    throw new UsageError(`${flag} is repeated: give it only once`);
+  };

@@ -243,9 +243,9 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
   },
   '--autoscale-schedule <fields>': {
     create: 'raise the minimum of --autoscale at certain times',
-    add: 'add or update a scheduled minimum of --autoscale',
+    add: 'add a scheduled minimum of --autoscale, or replace the one with the same start and time zone',
     details: ", e.g. 'start=0 8 * * 1-5,end=0 18 * * 1-5,min=5,timezone=Europe/Paris'",
-    remove: 'remove a scheduled minimum by its start',
+    remove: 'remove a scheduled minimum by its start, or by START,timezone=ZONE',
     key: '<start>',
   },
   '--network <network>': {

@@ -37,6 +37,8 @@ function addSetting(command: Command, { name, type }: Setting): void {
   const option = new Option(...described(settingHelp, name));
   // --no-healthcheck is a name, not the opposite of --healthcheck.
   option.negate = false;
+  if (name === 'autoscale')
+    option.argParser((fields, earlier?: string) => (earlier ? `${earlier},${fields}` : fields));
   command.addOption(option.conflicts(conflictsOf(name).map(optionKey)));
   // The hidden flag that --read-only=false is rewritten to.
   if (type === 'boolean') command.addOption(new Option(`--no-${name}`).hideHelp());

@@ -39,7 +39,7 @@ export function warn({ terminal }: Cli, lines: Iterable<string>): void {
 export function durationSince(cli: Cli, since: string): Ms {
   // With two readings of the clock, 1h would be a little more than the hour that has fine steps.
   const nowMs = cli.clock.now();
-  const sinceMs = parseSince('--since', since, { now: () => nowMs });
+  const sinceMs = parseSince('--since', since, { now: () => nowMs }, (text) => warn(cli, [text]));
   const durationMs = Math.round(nowMs - sinceMs);
   if (durationMs <= 0) throw new UsageError(`--since '${since}': use a time in the past, e.g. 1h`);
   if (durationMs <= coarseUsage.durationMs) return durationMs;

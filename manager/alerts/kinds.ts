@@ -34,6 +34,24 @@ const kinds = {
 
 export type Kind = keyof typeof kinds;
 
+const ofServices = [
+  'too-few-replicas',
+  'crash-loop',
+  'out-of-memory',
+  'autoscaler-at-max',
+  'deployment-failed',
+  'job-failed',
+] as const;
+const ofVolumes = ['backup-failed', 'backup-overdue'] as const;
+
+/** The kinds that can fire for each thing that a silence can name. */
+export const kindsFor: Readonly<Record<string, readonly Kind[]>> = {
+  node: ['node-down', 'disk-filling', 'node-pressure'],
+  service: ofServices,
+  volume: ofVolumes,
+  stack: [...ofServices, ...ofVolumes, 'certificate-not-renewed'],
+};
+
 const kindNames = Object.keys(kinds) as readonly Kind[];
 
 /** INVALID_ARGUMENT unless `name` is a kind. */

@@ -8,7 +8,7 @@ import { quoted, requireDuration, validateName } from '#spec/validation';
 import { findNode, findService, findVolume } from '../objects/refs.ts';
 import { silenceKeyOf } from '../store/alert-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { checkedKind, dayMs } from './kinds.ts';
+import { checkedKind, dayMs, kindsFor } from './kinds.ts';
 import { plainLine } from './plain-text.ts';
 import { hostOf } from './rules/verdict.ts';
 
@@ -85,7 +85,14 @@ function matcherOf(
   // The stack need not exist yet.
   if (stack !== '') validateName('stack', 'stack name', stack);
   const what = hasObject ? objectMatcher(tx, objectType, objectRef) : { stack };
-  return { ...what, kind: kind && checkedKind(kind) };
+  const type = stack === '' ? objectType : 'stack';
+  const possible = kindsFor[type];
+  if (kind !== '' && !(possible ?? [kind]).includes(checkedKind(kind)))
+    throw new ClusterError(
+      'INVALID_ARGUMENT',
+      `a ${type} has no alerts of the kind ${kind}: use one of ${possible?.join(', ')}`,
+    );
+  return { ...what, kind };
 }
 
 export interface SilenceContext {

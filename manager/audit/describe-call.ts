@@ -5,6 +5,7 @@
 import { ClusterError, durationText } from '#lib';
 import { ProviderType, RoleNames, ServiceSpec, jobClaims } from '#proto';
 import type { AuditRecord, CallContext, ExecStart, Grant, LoginRule, Service } from '#proto';
+import { autoscaleText } from '#spec/service/syntax/autoscale';
 import type { Subject } from '../auth/subject.ts';
 import { tableNames } from '../store/tables.ts';
 import type { ReadTransaction } from '../store/types.ts';
@@ -145,7 +146,14 @@ function ruleDetail(
   return rule === undefined ? whom : `${whom}: ${detailOf(rule)}`;
 }
 
-/** The kinds of change that an UpdateService has made, without values. `rollback`: the detail of its request. */
+function autoscaleDetail(before: Service, after: Service): string {
+  const textOf = ({ spec }: Service): string =>
+    spec?.autoscale ? autoscaleText(spec.autoscale) : 'off';
+  const [old, next] = [textOf(before), textOf(after)];
+  return old === next ? 'autoscaling schedules changed' : `autoscaling ${old} to ${next}`;
+}
+
+/** The kinds of change that an UpdateService has made, with no values but those of scaling. `rollback`: the detail of its request. */
 export function updateDetail(before: Service, after: Service, rollback: string): string {
   const partsOf = ({ spec = ServiceSpec.create() }: Service) => {
     const { mode, task } = spec;
@@ -165,7 +173,7 @@ export function updateDetail(before: Service, after: Service, rollback: string):
   const kinds = [
     rollback || ((hasNewImage || !isSame(old.rest, next.rest)) && 'spec changed'),
     old.replicas !== next.replicas && `scaled ${old.replicas} to ${next.replicas}`,
-    !isSame(before.spec?.autoscale, after.spec?.autoscale) && 'autoscaling changed',
+    !isSame(before.spec?.autoscale, after.spec?.autoscale) && autoscaleDetail(before, after),
     rollback === '' && old.restarts !== next.restarts && 'restarted',
   ];
   return kinds.filter(Boolean).join(', ');

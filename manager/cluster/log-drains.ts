@@ -45,12 +45,31 @@ function checkedHeaders(given: LogDrain['headers']): LogDrain['headers'] {
   return Object.fromEntries(headers);
 }
 
+/** `request` with what it leaves out taken from `old`. A token is never sent to another receiver unasked. */
+function completed(request: CreateLogDrainRequest, old: LogDrain): CreateLogDrainRequest {
+  const url = request.url || old.url;
+  if (request.reset) return { ...request, url };
+  const hasHeaders = ({ headers }: Pick<LogDrain, 'headers'>): boolean =>
+    Object.keys(headers).length > 0;
+  const keepsHeaders = hasHeaders(old) && !hasHeaders(request);
+  const keepsCa = old.caPem !== '' && request.caPem === '';
+  const [from, to] = [checkedUrl(old.url), checkedUrl(url)];
+  if ((keepsHeaders || keepsCa) && (from.protocol !== to.protocol || from.host !== to.host))
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `log drain ${old.name} has ${keepsHeaders ? 'headers' : 'CA certificates'}, which are not kept for another scheme, host or port:` +
+        ` give them with ${keepsHeaders ? '--header-file' : '--ca-file'}, or drop them with --reset`,
+    );
+  const headers = keepsHeaders ? old.headers : request.headers;
+  return { ...request, url, headers, caPem: request.caPem || old.caPem };
+}
+
+const notFound = (name: string): ClusterError =>
+  new ClusterError('NOT_FOUND', `log drain ${quoted(name)} not found: see 'tsctl log-drain ls'`);
+
 /** INVALID_SPEC for the first invalid field. */
-export function checkedDrain(request: CreateLogDrainRequest, nowMs: Ms): LogDrain {
+function checkedDrain(request: CreateLogDrainRequest, nowMs: Ms): LogDrain {
   const { name, caPem } = request;
-  // An address that was given in place of the name must not appear in the error.
-  if (/[:/]/.test(name)) throw invalid('name', 'the name of a drain is a word, not its address');
-  validateName('name', 'drain name', name);
   const { href: url, protocol } = checkedUrl(request.url);
   const headers = checkedHeaders(request.headers);
   if (protocol.startsWith('syslog') && Object.keys(headers).length > 0)
@@ -69,9 +88,19 @@ export function checkedDrain(request: CreateLogDrainRequest, nowMs: Ms): LogDrai
 }
 
 /** Returns the drain as stored. */
-export function storeDrain(tx: WriteTransaction, drain: LogDrain, replace: boolean): LogDrain {
+export function storeDrain(
+  tx: WriteTransaction,
+  request: CreateLogDrainRequest,
+  nowMs: Ms,
+): LogDrain {
+  const { name, replace } = request;
+  // An address that was given in place of the name must not appear in the error.
+  if (/[:/]/.test(name)) throw invalid('name', 'the name of a drain is a word, not its address');
+  validateName('name', 'drain name', name);
   const cluster = clusterOf(tx);
-  const old = cluster.logDrains.find(({ name }) => name === drain.name);
+  const old = cluster.logDrains.find((one) => one.name === name);
+  if (old === undefined && replace) throw notFound(name);
+  const drain = checkedDrain(old && replace ? completed(request, old) : request, nowMs);
   if (old !== undefined && !replace)
     throw new ClusterError(
       'ALREADY_EXISTS',
@@ -92,10 +121,6 @@ export function storeDrain(tx: WriteTransaction, drain: LogDrain, replace: boole
 export function removeDrain(tx: WriteTransaction, name: string): void {
   const cluster = clusterOf(tx);
   const logDrains = cluster.logDrains.filter((one) => one.name !== name);
-  if (logDrains.length === cluster.logDrains.length)
-    throw new ClusterError(
-      'NOT_FOUND',
-      `log drain ${quoted(name)} not found: see 'tsctl log-drain ls'`,
-    );
+  if (logDrains.length === cluster.logDrains.length) throw notFound(name);
   tx.update('cluster', { ...cluster, logDrains });
 }

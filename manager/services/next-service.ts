@@ -14,9 +14,16 @@ function isUpdateConfigChanged(a: ServiceSpec, b: ServiceSpec): boolean {
   );
 }
 
+/** Turning autoscaling on or off may also set the number of replicas. */
+function isOnlyAutoscaled(a: ServiceSpec, b: ServiceSpec): boolean {
+  if ((a.autoscale ?? b.autoscale) === undefined) return false;
+  return isSame({ ...a, autoscale: b.autoscale, mode: b.mode }, { ...b, autoscale: b.autoscale });
+}
+
 /**
  * What a rollback would restore after this change. During an update, a change that replaces no tasks keeps the spec
  * from before the update, with the current replica count. An update that failed or was never promoted is skipped, too.
+ * A change of autoscaling alone is never what a rollback undoes.
  */
 function previousOf(
   current: Service,
@@ -29,8 +36,11 @@ function previousOf(
   const isUnproven =
     (current.spec?.update?.canary ?? 0) > 0 && updateStatus?.canary !== CanaryState.PROMOTED;
   const hasFailed = state === UpdateState.PAUSED && !isPausedByUser(current);
+  const isScaling = !isRollback && !isReplacing && isOnlyAutoscaled(current.spec ?? spec, spec);
+  if (isScaling && previousSpec === undefined) return { previousSpec, previousImageDigests };
   // A rollback can be undone.
-  const isKept = !isRollback && isUnfinished && (!isReplacing || isUnproven || hasFailed);
+  const isKept =
+    isScaling || (!isRollback && isUnfinished && (!isReplacing || isUnproven || hasFailed));
   // Autoscaling that came with the update may need its reservations or routes.
   const scaled = isSame(spec.autoscale, current.spec?.autoscale) ? previousSpec : spec;
   return isKept && previousSpec !== undefined

@@ -70,14 +70,14 @@ function restoredOf(tx: ReadTransaction, current: Service, number: number): Rest
 }
 
 /** Runs `resolve` and prefixes its errors, which name objects removed since, with the revision and service. */
-function explained<T>(name: string, number: number, resolve: () => T): T {
+function explained<T>(name: string, what: string, resolve: () => T): T {
   try {
     return resolve();
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     throw new ClusterError(
       error.code,
-      `revision ${number} of service ${name} cannot be restored: ${error.message}`,
+      `${what} of service ${name} cannot be restored: ${error.message}`,
       { details: error.details, cause: error },
     );
   }
@@ -129,14 +129,17 @@ function rolledBack(
       validateAutoscale(restored.spec);
       return resolveReferences(tx, restored.spec, restored.spec);
     };
-    return { ...restored, spec: explained(name, toRevision, resolve) };
+    return { ...restored, spec: explained(name, `revision ${toRevision}`, resolve) };
   }
   if (current.previousSpec === undefined)
     throw new ClusterError(
       'FAILED_PRECONDITION',
       `service ${name} has no previous spec to roll back to: it was never updated`,
     );
-  const spec = resolveReferences(tx, current.previousSpec, current.previousSpec);
+  const { previousSpec } = current;
+  // Its autoscaling may be newer than its reservations and routes.
+  explained(name, 'the previous spec', () => validateAutoscale(previousSpec));
+  const spec = resolveReferences(tx, previousSpec, previousSpec);
   return { spec, imageDigests: current.previousImageDigests };
 }
 

@@ -20,6 +20,7 @@ import {
   toJson,
 } from '#proto';
 import { canaryText } from '../service/canary-text.ts';
+import { wholeAutoscaleText } from '../service/syntax/autoscale.ts';
 import type {
   Alert,
   Config,
@@ -114,6 +115,7 @@ function serviceView(service: Service): View {
       image: mainContainer(name, spec?.task)?.image ?? '',
       ...(replicas === undefined ? {} : { replicas: String(replicas) }),
       ...(autoscaleStatus === undefined ? {} : { autoscale: autoscaleStatus.reason }),
+      'autoscale-settings': wholeAutoscaleText(spec?.autoscale),
       updatestate: updateStatus === undefined ? '' : word(UpdateStateNames, updateStatus.state),
       ...(cause === undefined ? {} : { canary: canaryText(cause) }),
     },
@@ -191,6 +193,21 @@ const actions: Readonly<Record<number, string>> = {
   [WatchEventKind.UPDATE]: 'update',
   [WatchEventKind.REMOVE]: 'remove',
 };
+
+const wordsOf = (names: Readonly<Record<number, string>>): readonly string[] =>
+  Object.values(names).map((name) => name.toLowerCase());
+
+/** Every `action` of an event, and the one that stands for all changes of health. */
+export const eventActions: readonly string[] = [
+  ...new Set([
+    ...Object.values(actions),
+    'rotate',
+    ...wordsOf(TaskStateNames),
+    'health_status',
+    ...wordsOf(HealthStateNames).map((state) => `health_status: ${state}`),
+    ...wordsOf(AlertStateNames),
+  ]),
+].filter((action) => !action.endsWith('unspecified'));
 
 const stateOf = (task: Task | undefined): TaskState => task?.status?.state ?? TaskState.NEW;
 

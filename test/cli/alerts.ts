@@ -114,3 +114,20 @@ test('help and completion reach the third level', async (t) => {
   t.is(await complete('alert channel create x --sl'), '--slack\n');
   t.is(await complete('alert silence --kind node-d'), 'node-down\n');
 });
+
+test('a silence that cannot match is refused, and one of a missing stack gets a warning', async (t) => {
+  const world = await AlertWorld.make();
+  const errOf = async (flags: string) => (await run(world, `alert silence ${flags}`)).err;
+  t.regex(await errOf('--node n1 --kind crash-loop'), /use one of node-down/);
+  t.regex(await errOf('--stack shop --kind node-down'), /a stack has no alerts of the kind/);
+  t.regex(await errOf('--node n1 --node n2'), /--node is repeated/);
+  t.regex(await errOf('--stack nosuch'), /warning: there is no stack nosuch/);
+  t.is(await errOf('--node n1 --kind node-down'), '');
+});
+
+test('a log drain without encryption gets a warning, and an empty header file is refused', async (t) => {
+  const world = await AlertWorld.make();
+  const create = 'log-drain create a --url http://logs.example';
+  t.regex((await run(world, `${create} --header-file /dev/null`)).err, /the input is empty/);
+  t.regex((await run(world, create)).err, /warning: .* not encrypted/);
+});

@@ -1,7 +1,9 @@
 /** Autoscaling in flags and Compose files, and what is refused. */
 import test from 'ava';
+import { Command } from 'commander';
 import type { ServiceSpec } from '#proto';
 import { changedSpec, specFromFlags } from '#cli/service/flag-spec';
+import { addServiceFlags } from '#cli/service/service-flags';
 import { convertProject } from '#spec/compose/convert/stack-spec';
 import type { Flags } from '#spec/service/settings/settings';
 import { autoscaleText } from '#spec/service/syntax/autoscale';
@@ -28,6 +30,29 @@ test('an update changes only the fields that it names', (t) => {
     autoscale: undefined,
     mode: { replicated: { replicas: 7 } },
   });
+});
+
+test('a repeated --autoscale is merged, and a large task may have a large target', (t) => {
+  const command = new Command();
+  addServiceFlags(command, 'create');
+  command.parse(['--autoscale', 'min=2,max=3', '--autoscale', 'max=4,cpu=12'], { from: 'user' });
+  const { autoscale } = command.opts();
+  t.is(textOf(checkedServiceSpec(create({ autoscale, reserveCpu: '16' }))), 'min=2,max=4,cpu=12');
+});
+
+test('a start that several schedules have is removed only with its time zone', (t) => {
+  const text = 'start=@daily,end=@hourly,min=2';
+  const before = create({
+    autoscale: 'max=5',
+    autoscaleSchedule: [text, `${text},timezone=Asia/Tokyo`],
+  });
+  const without = (...autoscaleScheduleRm: string[]) =>
+    changedSpec(before, { autoscaleScheduleRm }, {}).autoscale?.schedules.map(
+      (one) => one.timezone,
+    );
+  t.throws(() => without('@daily'), { message: /or '@daily,timezone=Asia\/Tokyo'/ });
+  t.deepEqual(without('@daily,timezone=UTC'), ['Asia/Tokyo']);
+  t.deepEqual(without('@daily,timezone=UTC', '@daily'), []);
 });
 
 test('x-tessera takes the text of the flags, or mappings', async (t) => {
@@ -64,6 +89,20 @@ const refusals: readonly (readonly [Flags, string])[] = [
     'the service has none: add --reserve-memory',
   ],
   [{ autoscale: 'max=5,memory=512' }, 'at least 1m per task'],
+  [{ autoscale: 'max=5,cpu=60', reserveCpu: '1' }, 'write cpu=60%'],
+  [{ autoscale: 'max=5,cpu=2', limitCpu: '1' }, 'since --limit-cpu is 1'],
+  [{ autoscale: 'max=5,cpu=200%', reserveCpu: '1', limitCpu: '2' }, 'would never add a task'],
+  [{ autoscale: 'max=5,memory=1g', limitMemory: '512m' }, 'would never add a task'],
+  [
+    {
+      autoscale: 'max=5',
+      autoscaleSchedule: [
+        'start=@daily,end=@hourly,min=2',
+        'start=@daily,end=@weekly,min=3,timezone=UTC',
+      ],
+    },
+    'two schedules',
+  ],
   [{ autoscale: 'max=5,cpu=0%', reserveCpu: '1' }, 'cpu (percent) is 0'],
   [{ autoscale: 'max=5,cpu=1.5%' }, 'use a whole percentage'],
   [{ autoscale: 'cpu=1' }, 'add the highest number of replicas'],

@@ -268,3 +268,27 @@ test('events resumes where it left off when a manager is lost, and reports a gap
   t.true(asked.every(({ isDetailed }) => isDetailed));
   t.regex(err, /^warning: some events were missed.*\n.*end of the test/);
 });
+
+test('events warns of times and actions that cannot match', async (t) => {
+  for (const [args, warning] of [
+    [['--since=1h', '--until=2h'], /--until is earlier than --since/],
+    [['--since=2001-02-31', '--until=0s'], /there is no such day/],
+    [[...past.slice(1), '--filter=event=fail'], /matches no event: use one of .*failed/],
+    [[...past.slice(1), '--filter=event=health_status: unhealthy'], /^$/],
+  ] as const) {
+    const { code, err } = await tsctl(daemonWith(changes), ['events', ...args]);
+    t.is(code, 0);
+    t.regex(err, warning);
+  }
+});
+
+test('events names the old and new settings of autoscaling', async (t) => {
+  const upTo = (max: number): WatchObject => {
+    const spec = aSpec({ autoscale: AutoscaleSpec.create({ min: 1, max }) });
+    return { kind: 'service', service: Service.create({ id: 's1', spec }) };
+  };
+  const previous = WatchEvent.create({ object: upTo(3) });
+  const event = WatchEvent.create({ kind: WatchEventKind.UPDATE, object: upTo(5), previous });
+  const { out } = await tsctl(daemonWith([event]), past);
+  t.regex(out, /autoscale-settings.new=min=1,max=5, autoscale-settings.old=min=1,max=3/);
+});

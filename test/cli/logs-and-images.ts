@@ -71,18 +71,30 @@ test("an unknown name gets the managers' error, since nodes may have logs of a r
 
 test('a search is sent only to managers that know it, and names tasks that left the history', async (t) => {
   const origin = LogOrigin.create({ serviceName: 'web', slot: 3 });
-  const search = async (storeVersion: number, grep = 'pa.ic') => {
+  const search = async (storeVersion: number, grep = 'pa.ic', ...more: string[]) => {
     const daemon = logDaemon([chunk('c'.repeat(25), 'panic', { origin })]).on(
       ControlService.getCluster,
       () => GetClusterResponse.create({ cluster: Cluster.create({ storeVersion }) }),
     );
-    const outcome = await tsctl(daemon, ['service', 'logs', '--grep', grep, '--until=1m', 'web']);
+    const outcome = await tsctl(daemon, [
+      'service',
+      'logs',
+      '--grep',
+      grep,
+      ...more,
+      '--until=1m',
+      'web',
+    ]);
     return { ...outcome, request: daemon.requests.at(-1)?.request };
   };
   t.like(await search(5), {
     out: 'web.3.cccccccccccc@host2 | panic\n',
     request: { options: { grep: 'pa.ic', untilMs: startMs - 60_000 } },
   });
+  t.like(await search(5, '(?i)a', '--grep=b'), {
+    request: { options: { grep: '(?:(?i)a)|(?:b)' } },
+  });
+  t.regex((await search(5, 'a', '--since=2001-02-31')).err, /no such day, so 2001-03-03/);
   t.regex((await search(4)).err, /searching logs needs cluster version 5/);
   t.like(await search(5, '['), { code: 2, out: '' });
 });

@@ -1,8 +1,10 @@
 import { UsageError, shortId } from '#lib';
 import { ControlService } from '#proto';
 import { parseDuration } from '#spec/scalars/duration';
+import { listStacks } from '#client/stack/list-stacks';
+import { warner } from '../../cli.ts';
 import type { CommandModule } from '../../command.ts';
-import { addExamples } from '../../flags/shared-flags.ts';
+import { addExamples, once } from '../../flags/shared-flags.ts';
 
 const objectTypes = ['node', 'service', 'volume'] as const;
 
@@ -36,12 +38,20 @@ export const command: CommandModule = {
           'then. Prints the ID of the silence.',
       )
       .argument('[ALERT]', 'ID of an alert; stands for its kind and object')
-      .option('--node <node>', 'silence the alerts of this node')
-      .option('--service <service>', 'silence the alerts of this service')
-      .option('--volume <volume>', 'silence the alerts of this volume')
-      .option('--stack <stack>', 'silence the alerts of this stack and its objects')
+      .option('--node <node>', 'silence the alerts of this node', once('--node'))
+      .option('--service <service>', 'silence the alerts of this service', once('--service'))
+      .option('--volume <volume>', 'silence the alerts of this volume', once('--volume'))
+      .option(
+        '--stack <stack>',
+        'silence the alerts of this stack and its objects',
+        once('--stack'),
+      )
       .option('--all', 'silence the alerts of the whole cluster')
-      .option('--kind <kind>', "only alerts of this kind; see 'tsctl alert rule ls'")
+      .option(
+        '--kind <kind>',
+        "only alerts of this kind; see 'tsctl alert rule ls'",
+        once('--kind'),
+      )
       .option('--for <duration>', 'how long the silence lasts', '2h')
       .option('--comment <text>', 'why the alerts are silenced');
     addExamples(command, [
@@ -64,6 +74,10 @@ export const command: CommandModule = {
       const connection = await cli.connect();
       const { silence } = await connection.call(ControlService.createAlertSilence, request);
       cli.terminal.out(`${shortId(silence?.id ?? '')}\n`);
+      if (request.stack === '') return;
+      const stacks = await listStacks(connection);
+      if (!stacks.some(({ stack }) => stack.name === request.stack))
+        warner(cli)(`there is no stack ${request.stack} yet: see 'tsctl stack ls'`);
     });
   },
 };

@@ -1,7 +1,8 @@
 import { ClusterError, UsageError, humanBytes, shortId } from '#lib';
-import type { Clock } from '#lib';
 import { ControlService, PruneImagesResponse } from '#proto';
 import type { PrunedImages } from '#proto';
+import { warner } from '../../cli.ts';
+import type { Cli } from '../../cli.ts';
 import type { CommandModule } from '../../command.ts';
 import { addExamples, collect } from '../../flags/shared-flags.ts';
 import { addFormatFlag, formatOf, printValue } from '../../output/format.ts';
@@ -44,7 +45,7 @@ export const command: CommandModule = {
     ]);
     command.action(async (options: Options) => {
       const format = formatOf(options.format, ['table', 'json']);
-      const untilMs = readUntil(options.filter ?? [], cli.clock);
+      const untilMs = readUntil(options.filter ?? [], cli);
       const isDryRun = options.dryRun === true;
       const connection = await cli.connect();
       const answer = await connection.call(ControlService.pruneImages, {
@@ -70,13 +71,13 @@ export const command: CommandModule = {
 };
 
 /** Milliseconds since the epoch; 0 without a filter. */
-function readUntil(filters: readonly string[], clock: Clock): number {
+function readUntil(filters: readonly string[], cli: Cli): number {
   let untilMs = 0;
   for (const filter of filters) {
     const [, value] = /^until=(.+)$/.exec(filter) ?? [];
     if (value === undefined)
       throw new UsageError(`--filter '${filter}': use until=TIME, e.g. until=24h`);
-    untilMs = Math.max(1, parseSince('--filter until', value, clock));
+    untilMs = Math.max(1, parseSince('--filter until', value, cli.clock, warner(cli)));
   }
   return untilMs;
 }

@@ -1,8 +1,10 @@
 import { UsageError } from '#lib';
 import { ControlService } from '#proto';
+import { warner } from '../../cli.ts';
 import type { CommandModule } from '../../command.ts';
 import { readInput } from '../../files/input-file-io.ts';
-import { addExamples } from '../../flags/shared-flags.ts';
+import { isInTheClear } from '../../flags/in-the-clear.ts';
+import { addExamples, once } from '../../flags/shared-flags.ts';
 
 interface Options {
   readonly url?: string;
@@ -10,6 +12,7 @@ interface Options {
   readonly headerFile?: string;
   readonly caFile?: string;
   readonly replace?: boolean;
+  readonly reset?: boolean;
 }
 
 /** Errors name the line by its number, since it may hold a secret. */
@@ -30,11 +33,19 @@ export const command: CommandModule = {
         'From now on, every node sends the output of all containers to this address: as JSON lines to https:// and http://, or as syslog messages to syslog+tls://, syslog+tcp:// and syslog+udp://. No command shows the address or the headers again.',
       )
       .argument('<NAME>', 'name of the drain')
-      .option('--url <url>', 'address of the receiver')
+      .option('--url <url>', 'address of the receiver', once('--url'))
       .option('--url-file <file>', 'read an address that holds a secret from a file; - = stdin')
-      .option('--header-file <file>', "HTTP headers, one 'NAME: VALUE' a line; - = stdin")
+      .option(
+        '--header-file <file>',
+        "HTTP headers, one 'NAME: VALUE' a line; - = stdin",
+        once('--header-file'),
+      )
       .option('--ca-file <file>', "certificates to trust instead of the system's")
-      .option('--replace', 'replace the drain of this name, and keep the lines that wait for it');
+      .option(
+        '--replace',
+        'change the drain of this name: keep what is not given, and the lines that wait for it',
+      )
+      .option('--reset', 'with --replace, drop the earlier headers and CA certificates');
     addExamples(command, [
       'tsctl log-drain create central --url syslog+tls://logs.example.com:6514',
       '# With a token',
@@ -43,21 +54,35 @@ export const command: CommandModule = {
     ]);
     command.action(async (name: string, options: Options) => {
       const { urlFile, headerFile, caFile } = options;
-      if ((options.url === undefined) === (urlFile === undefined))
+      const [replace, reset] = [options.replace === true, options.reset === true];
+      if (reset && !replace) throw new UsageError('--reset requires --replace');
+      const addresses = [options.url, urlFile].filter((one) => one !== undefined);
+      const isUrlKept = replace && (reset || (headerFile ?? caFile) !== undefined);
+      if (addresses.length > 1 || (addresses.length === 0 && !isUrlKept))
         throw new UsageError('give the address with either --url or --url-file');
       if ([urlFile, headerFile, caFile].filter((path) => path === '-').length > 1)
         throw new UsageError('only one file can be read from standard input');
-      const read = async (flag: string, path: string | undefined): Promise<string> =>
-        path === undefined ? '' : await readInput(cli, flag, path);
+      const read = async (flag: string, path: string | undefined): Promise<string> => {
+        if (path === undefined) return '';
+        const text = await readInput(cli, flag, path);
+        if (text.trim() === '') throw new UsageError(`${flag}: the input is empty`);
+        return text;
+      };
+      if (options.url === '') throw new UsageError('--url is empty: give the address');
       const request = {
         name,
         url: options.url ?? (await read('--url-file', urlFile)).trim(),
         headers: parseHeaders(await read('--header-file', headerFile)),
         caPem: await read('--ca-file', caFile),
-        replace: options.replace === true,
+        replace,
+        reset,
       };
       const connection = await cli.connect();
-      await connection.call(ControlService.createLogDrain, request);
+      const { drain } = await connection.call(ControlService.createLogDrain, request);
+      if (request.url === '' ? drain?.type === 'http' : isInTheClear(request.url))
+        warner(cli)(
+          'the URL, the headers and the logs are not encrypted on their way: prefer https://',
+        );
       cli.terminal.out(`${name}\n`);
     });
   },

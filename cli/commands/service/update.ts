@@ -12,6 +12,8 @@ import { followService } from '../../service/progress/follow.ts';
 import { withOwnLogin } from '../../image/registry-auth.ts';
 import { namesById } from '#client/lists';
 import { namesOthers, withNames } from '#spec/service/settings/network-lists';
+import { scheduleKey } from '#spec/service/settings/autoscale-settings';
+import { autoscaleScheduleText } from '#spec/service/syntax/autoscale';
 import { changedSpec } from '../../service/flag-spec.ts';
 import { addWaitFlags, timeoutOf } from '../../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../../service/progress/wait-flags.ts';
@@ -47,6 +49,14 @@ async function pauseOrResume(
       ? await connection.call(ControlService.pauseUpdate, { ref })
       : await connection.call(ControlService.resumeUpdate, { ref });
   return service;
+}
+
+function replacedSchedules(before: ServiceSpec, after: ServiceSpec): readonly string[] {
+  const next = new Map(after.autoscale?.schedules.map((one) => [scheduleKey(one), one]));
+  return (before.autoscale?.schedules ?? []).flatMap((old) => {
+    const { end, min } = next.get(scheduleKey(old)) ?? old;
+    return end === old.end && min === old.min ? [] : autoscaleScheduleText(old);
+  });
 }
 
 export const command: CommandModule = {
@@ -115,6 +125,10 @@ export const command: CommandModule = {
         if (options.rollback === true) return 'rollback';
         const spec = options.noAutoscale === true ? withoutAutoscale(service) : present;
         const changed = changedSpec(withNames(spec, names), { ...options }, cli.env);
+        for (const text of replacedSchedules(spec, changed))
+          warner(cli)(
+            `this replaces the schedule '${text}', which has the same start and time zone`,
+          );
         const needsAuth = options.withRegistryAuth === true && !isSpecPrinted;
         return needsAuth ? withOwnLogin(cli, changed) : changed;
       };

@@ -3,10 +3,12 @@ import type { Command } from 'commander';
 import { ClusterError, UsageError, hasCode, messageOf } from '#lib';
 import { ControlService, LogOptions, compileLogFilter } from '#proto';
 import type { Task } from '#proto';
+import { warner } from '../../cli.ts';
 import type { Cli } from '../../cli.ts';
 import type { Connection } from '#client/connection';
 import { listNodes, listTasks } from '#client/lists';
 import { parseInteger } from '#spec/scalars/integer';
+import { collect } from '../../flags/shared-flags.ts';
 import { parseSince } from '../../flags/since.ts';
 import { refuseFlags } from '../unsupported-flags.ts';
 import { LogPrinter } from './log-lines.ts';
@@ -17,7 +19,7 @@ export interface LogFlags {
   readonly tail: string;
   readonly since?: string;
   readonly until?: string;
-  readonly grep?: string;
+  readonly grep?: readonly string[];
   readonly timestamps?: boolean;
   readonly raw?: boolean;
   readonly resolve: boolean;
@@ -34,7 +36,11 @@ export function addLogFlags(command: Command): void {
       'show logs since a timestamp (e.g. 2026-01-31T10:00:00) or relative time (e.g. 10m)',
     )
     .option('--until <time>', 'show logs before a timestamp or relative time')
-    .option('--grep <pattern>', 'show only lines that match a regular expression (RE2)')
+    .option(
+      '--grep <pattern>',
+      'show only lines that match a regular expression (RE2); if repeated, any of them',
+      collect,
+    )
     .option('-t, --timestamps', 'show timestamps')
     .option('--raw', 'print logs unformatted, without task names')
     .option('--no-resolve', 'do not map IDs to names')
@@ -50,19 +56,22 @@ export async function printLogs(
   refs: readonly string[],
   options: LogFlags,
 ): Promise<void> {
-  const { until } = options;
+  const { since, until, grep: patterns = [] } = options;
+  const timeOf = (flag: string, text: string): number =>
+    parseSince(flag, text, cli.clock, warner(cli));
   const request = LogOptions.create({
     follow: options.follow === true,
     isRaw: options.raw === true,
-    sinceMs: options.since === undefined ? 0 : parseSince('--since', options.since, cli.clock),
+    sinceMs: since === undefined ? 0 : timeOf('--since', since),
     // 0 would mean no limit.
-    untilMs: until === undefined ? 0 : Math.max(1, parseSince('--until', until, cli.clock)),
-    grep: options.grep ?? '',
+    untilMs: until === undefined ? 0 : Math.max(1, timeOf('--until', until)),
+    grep: patterns.length > 1 ? patterns.map((one) => `(?:${one})`).join('|') : (patterns[0] ?? ''),
     ...(options.tail === 'all' ? {} : { tail: parseInteger('--tail', options.tail, 0, 1e9) }),
   });
-  await compileLogFilter(request).catch((error: unknown) => {
-    throw new UsageError(messageOf(error));
-  });
+  for (const grep of new Set([...patterns, request.grep]))
+    await compileLogFilter({ ...request, grep }).catch((error: unknown) => {
+      throw new UsageError(messageOf(error));
+    });
   const printer = new LogPrinter({
     isRaw: options.raw === true,
     hasTimes: options.timestamps === true,

@@ -1,19 +1,21 @@
 /** The rules for services and jobs. Pure. */
 import { humanMemory, shortId } from '#lib';
 import type { Ms } from '#lib';
-import { ConcurrencyPolicy, JobRun, JobRunState, TaskStateNames } from '#proto';
+import { ConcurrencyPolicy, JobRun, JobRunState, TaskState, TaskStateNames } from '#proto';
 import type { Service, Task, TaskSpec } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { isWaiting } from '../../tasks/dependencies.ts';
 import { isHalted } from '../../tasks/halted.ts';
 import { isJob, runsKeptOf, scheduleOf } from '../../tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../../tasks/service-config.ts';
+import { slotKeyOf } from '../../tasks/slot.ts';
+import { areSameDigests, isSame } from '../../tasks/task-comparer.ts';
 import { changedAtMs, isRunning, isUnready, stateOf } from '../../tasks/task-state.ts';
 import { isUpdating } from '../../tasks/update-state.ts';
 import { hourMs } from '../kinds.ts';
 import { isPartOfDeployment, updateFailed } from './deployments.ts';
 import { wasOutOfMemory } from './task-tally.ts';
-import type { TaskTally } from './task-tally.ts';
+import type { SlotTally, TaskTally } from './task-tally.ts';
 import { hostOf, namesText, well } from './verdict.ts';
 import type { Verdict, Verdicts } from './verdict.ts';
 
@@ -32,6 +34,26 @@ function taskText(task: Task): string {
   const detail = task.status?.error || task.status?.message;
   return `task ${taskName(task)} is in the state ${state}${detail ? `: ${detail}` : ''}`;
 }
+
+/** The state of a task that waits to restart says nothing, unlike the failure before it. */
+function slotText({ newest, lastUsed }: SlotTally, { lastEnded }: TaskTally): string {
+  const isOwn = lastEnded !== undefined && slotKeyOf(lastEnded) === slotKeyOf(newest);
+  const error = (isOwn ? lastEnded : lastUsed)?.status?.error;
+  const isWaitingToRestart = newest.desiredState === TaskState.READY && !newest.status?.error;
+  return isWaitingToRestart && error
+    ? `task ${taskName(newest)} waits to restart after a failure: ${error}`
+    : taskText(newest);
+}
+
+/** Whether a rollback would give the service other tasks. */
+const hasOtherVersion = ({
+  spec,
+  previousSpec,
+  imageDigests,
+  previousImageDigests,
+}: Service): boolean =>
+  previousSpec !== undefined &&
+  !(isSame(previousSpec.task, spec?.task) && areSameDigests(previousImageDigests, imageDigests));
 
 function outOfMemory(tx: ReadTransaction, service: Service, tally: TaskTally, nowMs: Ms): Verdict {
   const { lastOutOfMemory: task } = tally;
@@ -75,11 +97,14 @@ function crashLoop(
   const reason = lastEnded?.status?.error || lastEnded?.status?.message;
   const who = tasks.length > 1 ? `${tasks.length} tasks have` : `task ${taskName(task)} has`;
   const times = tasks.length > 1 ? 'several' : task.restartCount;
+  const undo = hasOtherVersion(service)
+    ? `; 'tsctl service rollback ${name}' undoes the last update`
+    : '';
   const condition = {
     isCritical: tally.servingCount <= tasks.filter(isRunning).length,
     summary: `service ${name} keeps crashing`,
     cause: `${who} failed ${times} times in a row${reason ? `: ${reason}` : ''}`,
-    remedy: `read its output with 'tsctl service logs ${name}'; 'tsctl service rollback ${name}' undoes the last update`,
+    remedy: `read its output with 'tsctl service logs ${name}'${undo}`,
     isInhibited: isShortOfMemory && (lastEnded === undefined || wasOutOfMemory(lastEnded)),
   };
   return { condition, recheckAtMs };
@@ -98,7 +123,7 @@ function tooFewReplicas(service: Service, tally: TaskTally, isLooping: boolean):
   const isByUpdate = isUpdating(service) && !isWaiting(service) && servingCount > 0;
   const unexplained = short.find(({ lostWith }) => lostWith === undefined);
   let cause =
-    unexplained === undefined ? 'its tasks are not created' : taskText(unexplained.newest);
+    unexplained === undefined ? 'its tasks are not created' : slotText(unexplained, tally);
   if (isByNodes) cause = `its tasks were lost with node ${namesText(lost.map(hostOf))}`;
   else if (isWaiting(service))
     cause = `it waits for ${namesText(service.dependencyStatus?.waitingFor ?? [])}`;

@@ -6,7 +6,7 @@ import {
   RemoveLogDrainResponse,
 } from '#proto';
 import type { LogDrain } from '#proto';
-import { checkedDrain, drainTypeOf, removeDrain, storeDrain } from '../../cluster/log-drains.ts';
+import { drainTypeOf, removeDrain, storeDrain } from '../../cluster/log-drains.ts';
 import { clusterOf } from '../../objects/refs.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
@@ -43,9 +43,8 @@ export function logDrainHandlers({ store, work, clock, log }: ControlOptions): L
   };
   return {
     async createLogDrain(request) {
-      const drain = checkedDrain(request, clock.now());
-      const { value } = await store.update((tx) => storeDrain(tx, drain, request.replace));
-      log.info('log drain stored', { drain: drain.name });
+      const { value } = await store.update((tx) => storeDrain(tx, request, clock.now()));
+      log.info('log drain stored', { drain: value.name });
       return CreateLogDrainResponse.create({ drain: infoOf(value) });
     },
 

@@ -116,6 +116,10 @@ export function autoscaleText(spec: AutoscaleSpec): string {
 export const autoscaleScheduleText = ({ start, end, min, timezone }: AutoscaleSchedule): string =>
   fieldsText({ start, end, min: `${min}`, timezone });
 
+/** With the schedules; empty without autoscaling. */
+export const wholeAutoscaleText = (spec: AutoscaleSpec | undefined): string =>
+  spec ? [autoscaleText(spec), ...spec.schedules.map(autoscaleScheduleText)].join('; ') : '';
+
 /** Why the number of replicas cannot be set, and what to do instead. */
 export function autoscaledNote(name: string, { min, max }: AutoscaleSpec): string {
   return (

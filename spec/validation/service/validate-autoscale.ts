@@ -1,7 +1,9 @@
 /** Validates autoscaling. Whether replicas share a volume depends on the cluster, and is checked there. */
+import { humanMemory } from '#lib';
 import { JobSchedule } from '#proto';
 import type { AutoscaleSpec, ServiceSpec } from '#proto';
 import { limits } from '../../limits.ts';
+import { cpuText } from '../../service/syntax/autoscale.ts';
 import { scheduleProblem } from '../cron-schedule-io.ts';
 import { invalid, quoted, requireCount, requireDuration, requireRange } from '../invalid.ts';
 
@@ -18,6 +20,35 @@ const smallest = { cpu: [1e6, '0.001'], memory: [1 << 20, '1m'] } as const;
 export const takesRequests = (spec: ServiceSpec | undefined): boolean =>
   spec?.routes.some(({ redirect }) => redirect === undefined) === true;
 
+/** From here on, a number of CPUs is taken for a percentage without its sign, unless the task is that large. */
+const doubtfulCpuNano = 10e9;
+
+/** `amount`: the target for one task. */
+function requireReachable(spec: ServiceSpec, name: 'cpu' | 'memory', amount: number): void {
+  const { limits: limit, reservations } = spec.task?.resources ?? {};
+  const [key, textOf] =
+    name === 'cpu' ? (['cpuNano', cpuText] as const) : (['memoryBytes', humanMemory] as const);
+  const most = limit?.[key] ?? 0;
+  const target = spec.autoscale?.[name]?.target;
+  const text = target?.kind === 'percent' ? `${target.percent}%` : textOf(amount);
+  const isBare = name === 'cpu' && target?.kind === 'amount';
+  const isDoubtful = isBare && amount >= doubtfulCpuNano;
+  const example = isDoubtful && amount <= 100e9 && amount % 1e9 === 0 ? text : '60';
+  const advice = `for a percentage of the reservation, write ${name}=${example}%`;
+  if (most > 0 && amount >= most)
+    throw invalid(
+      `${at}.${name}`,
+      `--autoscale ${name}=${text} would never add a task, since --limit-${name} is ${textOf(most)}:` +
+        ` lower the target or raise the limit${isBare ? `; ${advice}` : ''}`,
+    );
+  if (isDoubtful && most === 0 && amount > (reservations?.cpuNano ?? 0))
+    throw invalid(
+      `${at}.${name}`,
+      `--autoscale cpu=${text} means ${text} CPUs for each task: ${advice};` +
+        ` if tasks are that large, add --reserve-cpu ${text}`,
+    );
+}
+
 function validateTarget(spec: ServiceSpec, name: 'cpu' | 'memory'): void {
   const given = spec.autoscale?.[name];
   if (given === undefined) return;
@@ -26,17 +57,21 @@ function validateTarget(spec: ServiceSpec, name: 'cpu' | 'memory'): void {
   if (target?.kind !== 'percent') {
     const [amountMin, text] = smallest[name];
     const amount = target?.amount ?? 0;
-    if (amount >= amountMin && Number.isSafeInteger(amount)) return;
-    throw invalid(field, `${flag}: use a percentage such as 60%, or at least ${text} per task`);
+    if (amount < amountMin || !Number.isSafeInteger(amount))
+      throw invalid(field, `${flag}: use a percentage such as 60%, or at least ${text} per task`);
+    requireReachable(spec, name, amount);
+    return;
   }
   requireRange(`${field}.percent`, `${flag} (percent)`, target.percent, 1, percentMax);
   const { cpuNano = 0, memoryBytes = 0 } = spec.task?.resources?.reservations ?? {};
-  if ((name === 'cpu' ? cpuNano : memoryBytes) === 0)
+  const reserved = name === 'cpu' ? cpuNano : memoryBytes;
+  if (reserved === 0)
     throw invalid(
       field,
       `${flag}=${target.percent}% is a percentage of the reservation, and the service has none:` +
         ` add --reserve-${name}, or use an amount per task, e.g. ${name}=${name === 'cpu' ? '0.5' : '256m'}`,
     );
+  requireReachable(spec, name, (reserved * target.percent) / 100);
 }
 
 function validateSchedules({ schedules, max }: AutoscaleSpec): void {

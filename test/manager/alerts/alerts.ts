@@ -197,6 +197,24 @@ test('a crash loop is one alert through its short runs, until a task stays up', 
   t.deepEqual(world.received().slice(1), ['resolved crash-loop web']);
 });
 
+test('a task that waits to restart is explained by its failure, and only an update can be undone', async (t) => {
+  const world = await AlertWorld.make();
+  await create(world, stackService('web'));
+  const id = world.named('web')?.id ?? '';
+  const seen = new Map<string, { cause: string; remedy: string }>();
+  for (let crash = 0; crash < 4; crash++) {
+    await world.untilRunning(id, 1, 120_000);
+    const [task] = world.running(id);
+    const failure = { state: TaskState.FAILED, error: 'killed', changedAtMs: world.clock.now() };
+    const status = TaskStatus.create({ ...task?.status, ...failure });
+    await world.write((tx) => task && tx.update('task', { ...task, status }));
+    await world.clock.advance(3_000);
+    for (const alert of await world.alerts()) seen.set(alert.kind, alert);
+  }
+  t.is(seen.get('too-few-replicas')?.cause, 'task web.1 waits to restart after a failure: killed');
+  t.is(seen.get('crash-loop')?.remedy, "read its output with 'tsctl service logs web'");
+});
+
 test('out of memory lasts for an hour after the last kill, or until the limit changes', async (t) => {
   const world = await AlertWorld.make();
   const limited = (memoryBytes: number): ServiceSpec =>

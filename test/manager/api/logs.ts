@@ -435,3 +435,22 @@ test('drains are checked without repeating their secrets, and listed with their 
     ['connection refused', 'its tesserad is too old: update it'],
   );
 });
+
+test('a replaced drain keeps its headers, but never for another receiver', async (t) => {
+  const own = await make();
+  const replace = (init: Partial<CreateLogDrainRequest>): Promise<string> => {
+    const request = CreateLogDrainRequest.create({ name: 'central', replace: true, ...init });
+    return refusal(own.control.createLogDrain(request, aCall()));
+  };
+  const stored = () => own.store.view((tx) => [...tx.list('cluster')][0]?.logDrains[0]);
+  t.regex(await replace({ url: 'https://a.example/' }), /^NOT_FOUND/);
+  await replace({ url: 'https://a.example/', headers: { key: '1' }, replace: false });
+  await replace({ url: 'https://a.example/new' });
+  t.like(stored(), { url: 'https://a.example/new', headers: { key: '1' } });
+  await replace({ headers: { key: '2' } });
+  t.like(stored(), { url: 'https://a.example/new', headers: { key: '2' } });
+  for (const url of ['https://b.example/', 'http://a.example/', 'https://a.example:8443/'])
+    t.regex(await replace({ url }), /^FAILED_PRECONDITION: .*--reset/);
+  t.is(await replace({ url: 'https://b.example/', reset: true }), 'accepted');
+  t.deepEqual(stored()?.headers, {});
+});

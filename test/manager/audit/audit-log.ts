@@ -224,9 +224,17 @@ test('an update is recorded with the kind of its change, also that of an operato
   await update(({ task }) => ({ task: { ...task, forceUpdate: 1 } }), operator);
   await update(({ task }) => ({ task: { ...task, hostname: 'other' } }));
   await call('updateService', { ref: 'web', rollback: true });
+  for (const max of [2, 3])
+    await update(() => ({ autoscale: proto.AutoscaleSpec.create({ min: max, max }) }));
   const [, scaled, ...others] = (await records()).map(({ detail }) => detail);
   t.regex(scaled ?? '', /^scaled \d to 7$/);
-  t.deepEqual(others, ['restarted', 'spec changed', 'rolled back']);
+  t.deepEqual(others, [
+    'restarted',
+    'spec changed',
+    'rolled back',
+    'autoscaling off to min=2,max=2',
+    'autoscaling min=2,max=2 to min=3,max=3',
+  ]);
 });
 
 test('an exec that is refused for its role is recorded with its target and program', async (t) => {

@@ -101,6 +101,28 @@ test('updates and rollbacks keep the live count', async (t) => {
   t.is(world.web.spec?.autoscale?.max, 12, 'a revision does not include autoscaling');
 });
 
+test('a rollback undoes the last update, and keeps later changes of autoscaling', async (t) => {
+  const world = await busy();
+  await world.update({ autoscale: 'max=11' });
+  t.regex(await refusal(world.request({ rollback: true })), /never updated/);
+  for (const [flags, max] of [
+    [{ autoscale: 'max=12' }, 12],
+    [{ noAutoscale: true, replicas: '6' }, undefined],
+  ] as const) {
+    await world.update({ image: 'app:2' });
+    await world.advance(2 * minute);
+    await world.update(flags);
+    if (max !== undefined) await world.update(flags);
+    await world.request({ rollback: true });
+    await world.advance(2 * minute);
+    t.deepEqual(world.cluster.images(), { web: Array.from({ length: 6 }, () => 'app:1') });
+    t.is(world.web.spec?.autoscale?.max, max);
+  }
+  await world.update({ replicas: '3' });
+  await world.request({ rollback: true });
+  t.is(world.replicas, 6, 'scaling by hand is undone');
+});
+
 test('deployments, also those that fail, keep the live count, and it is no change', async (t) => {
   const world = await AutoscaleWorld.make();
   const { cluster } = world;

@@ -5,7 +5,8 @@ import { warner } from '../../../cli.ts';
 import type { Cli } from '../../../cli.ts';
 import type { CommandModule } from '../../../command.ts';
 import { readInput } from '../../../files/input-file-io.ts';
-import { addExamples, collect } from '../../../flags/shared-flags.ts';
+import { isInTheClear } from '../../../flags/in-the-clear.ts';
+import { addExamples, collect, once } from '../../../flags/shared-flags.ts';
 
 const types = {
   webhook: [AlertChannelType.WEBHOOK, 'post signed JSON to this URL'],
@@ -31,11 +32,6 @@ async function readAddress(cli: Cli, flag: Flag, given: string): Promise<string>
   return given.startsWith('@') ? (await readInput(cli, `--${flag}`, given.slice(1))).trim() : given;
 }
 
-function isInTheClear(address: string): boolean {
-  const url = URL.parse(address);
-  return url?.protocol === 'http:' && !/^(?:127(?:\.\d+){3}|\[::1\]|localhost)$/.test(url.hostname);
-}
-
 function periodOf(every: string | undefined): number {
   if (every === undefined) return 0;
   const periodMs = parseDuration('--every', every);
@@ -52,7 +48,7 @@ export const command: CommandModule = {
           'prints the secret that signs the messages.',
       )
       .argument('<NAME>', 'name of the new channel');
-    for (const flag of flags) command.option(`--${flag} <url>`, types[flag][1]);
+    for (const flag of flags) command.option(`--${flag} <url>`, types[flag][1], once(`--${flag}`));
     command
       .option('--from <address>', 'sender of the mails')
       .option('--to <address>', 'recipient of the mails (repeatable)', collect)
