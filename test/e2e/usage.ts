@@ -1,6 +1,6 @@
 /** The usage history on real hosts: the kernel's counters, a real kill, a restart, and a proposal that is pasted. */
 import test from 'ava';
-import { Lab, registerLabCleanup } from '#test/_support/lab';
+import { Lab, registerLabCleanup, tsctlPath } from '#test/_support/lab';
 import { LabFaults } from '#test/_support/lab-faults';
 import { poll } from '#test/_support/poll';
 
@@ -81,7 +81,7 @@ test.serial('the proposal for a killed service can be pasted, and lets it finish
   const text = await lab.tsctl(['stats', '--recommend', 'greedy']);
   t.log(text);
   t.regex(text, /ran out of memory once at a limit of up to 16MiB/);
-  const pasted = await lab.shell(text.replace('service update', 'service update -d'));
+  const pasted = await lab.shell(`tsctl() { '${tsctlPath}' "$@" --detach; }\n${text}`);
   t.is(pasted.code, 0, pasted.stderr);
   await poll(
     'the task completes',
