@@ -121,7 +121,7 @@ test.serial('a user logs in, and deploys a Compose file through its plan', async
   await see(alice, 'Revision 1 is deployed');
   await alice.audit();
   t.is((await lab.runningOf('shop_web')).length, 3);
-  t.deepEqual(alice.problems, []);
+  t.deepEqual(alice.problems.splice(0), []);
 });
 
 test.serial('a broken file shows its cause, and is rolled back', async (t) => {
@@ -135,7 +135,7 @@ test.serial('a broken file shows its cause, and is rolled back', async (t) => {
   await see(alice, 'cannot reach the database');
   await alice.audit();
   await lab.awaitRunning('shop_web', 3);
-  t.deepEqual(alice.problems, []);
+  t.deepEqual(alice.problems.splice(0), []);
 });
 
 test.serial('the logs follow, and include the task that failed', async (t) => {
@@ -152,7 +152,7 @@ test.serial('the logs follow, and include the task that failed', async (t) => {
     async () => !(await page.getByRole('log').innerText()).includes('order'),
   );
   t.regex(await newest(), /cannot reach the database/);
-  t.deepEqual(alice.problems, []);
+  t.deepEqual(alice.problems.splice(0), []);
 });
 
 test.serial('what is typed in a terminal runs in the task', async (t) => {
@@ -166,7 +166,7 @@ test.serial('what is typed in a terminal runs in the task', async (t) => {
   t.is(await tsctl(`exec ${id} cat /typed`), 'answer-42\n');
   await page.keyboard.type('exit 5\n');
   await see(alice, 'Exited with 5');
-  t.deepEqual(alice.problems, []);
+  t.deepEqual(alice.problems.splice(0), []);
 });
 
 test.serial('a viewer can change nothing, and is logged out when removed', async (t) => {
@@ -227,7 +227,7 @@ test.serial('a node is drained', async (t) => {
   await button(alice, 'Drain').click();
   await button(alice, 'Uncordon').waitFor();
   await lab.awaitRunning('shop_web', 3, { hosts: ['host1', 'host2'] });
-  t.deepEqual(alice.problems, []);
+  t.deepEqual(alice.problems.splice(0), []);
 });
 
 test.serial('the page and its session outlast the leader', async (t) => {
