@@ -3,6 +3,7 @@ import type { Pacer } from '#lib';
 import { NodeState, NodeSummary, ServiceSummary, TaskState } from '#proto';
 import type { Service, Task } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
+import { TaskComparer } from '../tasks/task-comparer.ts';
 import {
   changedAtMs,
   isEndedByItself,
@@ -26,6 +27,14 @@ export async function summariseService(
   const { running, desired, completed } = await countTasks(image, service, pacer, signal);
   const counts = { running, desired, completed, pending: 0, outdated: 0, failed: 0, lost: 0 };
   const isDown = (id: string): boolean => image.get('node', id)?.status?.state === NodeState.DOWN;
+  // Redacted specs look the same if only their values differ.
+  const all = image.unscoped ?? image;
+  const comparer = new TaskComparer(all.get('service', service.id) ?? service, (id) =>
+    all.get('node', id),
+  );
+  const isOutdated = (task: Task): boolean =>
+    task.specVersion !== service.specVersion &&
+    comparer.isOutdated(all.get('task', task.id) ?? task);
   let pending: Task | undefined;
   let failed: Task | undefined;
   for (const task of image.tasksOfService(service.id)) {
@@ -37,8 +46,7 @@ export async function summariseService(
       counts.failed++;
       if (failed === undefined || changedAtMs(task) > changedAtMs(failed)) failed = task;
     } else if (isWanted(task) && isOnNode(task) && isDown(task.nodeId)) counts.lost++;
-    else if (isWanted(task) && isRunning(task) && task.specVersion !== service.specVersion)
-      counts.outdated++;
+    else if (isWanted(task) && isRunning(task) && isOutdated(task)) counts.outdated++;
   }
   const examples = { pendingTask: withoutSpec(pending), failedTask: withoutSpec(failed) };
   return ServiceSummary.create({ id: service.id, ...counts, ...examples });

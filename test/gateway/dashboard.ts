@@ -20,7 +20,7 @@ import { ClusterSpec, ControlService, LogChunk, Role, RootCa, SocketFrame } from
 import { NodeState, TaskState, TaskStatus, tokenOfLoginCode } from '#proto';
 import type { Caller, Method, SummaryUpdate } from '#proto';
 import { aCaller, aGrant } from '#test/_support/callers';
-import { aCall, aReadyNode, aSpec, makeTestControl } from '#test/_support/control';
+import { aCall, aReadyNode, aSpec, makeTestControl, withContainer } from '#test/_support/control';
 import { startTestGateway } from '#test/_support/gateway';
 import { aTask } from '#test/_support/objects';
 import { poll } from '#test/_support/poll';
@@ -332,6 +332,31 @@ test('the summary follows tasks and nodes, and has only what the role shows', as
       failedTask: { id: 't3', status: { error: '<details need the role operator>' } },
     },
   ]);
+  const [service, running] = store.view(
+    (tx) => [tx.get('service', shop), tx.get('task', 't1')] as const,
+  );
+  if (service === undefined || running === undefined) return t.fail();
+  // As after a rollback, the first has an earlier version but the current spec.
+  for (const [env, outdated] of [
+    ['A=new', 0],
+    ['A=old', 1],
+  ] as const) {
+    await store.update((tx) => {
+      const spec = withContainer({ env: ['A=new'] });
+      const [stored, own] = [tx.get('service', shop) ?? service, tx.get('task', 't1') ?? running];
+      tx.update('service', {
+        ...stored,
+        specVersion: 9,
+        spec: { ...spec, name: 'shop_web', labels: service.spec?.labels ?? {} },
+      });
+      tx.update('task', {
+        ...own,
+        imageDigests: stored.imageDigests,
+        spec: withContainer({ env: [env] }).task,
+      });
+    });
+    t.like((await next())('serviceSummaries'), [{ outdated }]);
+  }
   await store.update((tx) => {
     const node = tx.get('node', 'n1');
     if (node?.status)

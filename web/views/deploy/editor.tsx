@@ -93,6 +93,18 @@ export function Editor(props: EditorProps): JSX.Element {
       yaml(),
       placeholder(example),
       EditorView.lineWrapping,
+      // Chromium would replace the selection with elements that have inline styles, which the page's policy forbids.
+      EditorView.domEventHandlers({
+        beforeinput({ inputType, data }, own) {
+          if (inputType !== 'insertText' || data === null || own.state.selection.main.empty)
+            return false;
+          own.dispatch(own.state.replaceSelection(data), {
+            userEvent: 'input.type',
+            scrollIntoView: true,
+          });
+          return true;
+        },
+      }),
       EditorView.contentAttributes.of({ 'aria-label': 'Compose file', tabindex: '0' }),
       EditorView.updateListener.of(
         ({ docChanged, state }) => docChanged && latest.current.onChange(state.doc.toString()),
