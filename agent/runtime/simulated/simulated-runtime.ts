@@ -230,7 +230,7 @@ export class SimulatedRuntime implements Runtime {
     const all = this.#logs.get(id);
     if (all === undefined) throw missing(id);
     const since = all.filter(({ atMs }) => atMs >= options.sinceMs);
-    yield* options.tail === undefined ? since : since.slice(since.length - options.tail);
+    yield* since.slice(Math.max(0, since.length - (options.tail ?? Infinity)));
     for (let at = all.length; options.follow && this.#containers.has(id); ) {
       if (at < all.length) yield all[at++] as LogRecord;
       else await sleep(this.#options.clock, 100, signal);
