@@ -24,6 +24,7 @@ const withoutLong = ['--match', `!${longMark}*`];
 /** Files outside test/e2e that are not part of the gate: chaos, the slowest tests with daemons or etcd servers, and builds of packages. */
 const longFiles = [
   'test/web/views.ts',
+  'test/web/tool-views.ts',
   'test/agent/ingress/haproxy-traffic.ts',
   'test/agent/network/overlay/two-hosts.ts',
   'test/cluster/alerts.ts',

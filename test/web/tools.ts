@@ -207,7 +207,10 @@ test('newer events never hide a hole, and old ones go by whole commits', (t) => 
   const attributes = { name: 'web', 'replicas.old': '2', 'replicas.new': '3', node: 'id' };
   t.deepEqual(
     eventDetails(RecordedEvent.create({ attributes }), (text) => (text === 'id' ? 'host1' : text)),
-    ['node: host1', 'replicas: 2 → 3'],
+    [
+      ['node', 'host1'],
+      ['replicas', '2 → 3'],
+    ],
   );
 });
 

@@ -2,7 +2,7 @@
 import { AlertSeverity, AlertState } from '#proto';
 import type { Alert, AlertSilence, AuditRecord, ListEventsResponse, RecordedEvent } from '#proto';
 import { titleCase } from '#spec/units';
-import { sentence, withoutDigest } from './format.ts';
+import { compareNames, sentence, withoutDigest } from './format.ts';
 import { paths } from './paths.ts';
 import type { State, Tone } from './tone.ts';
 
@@ -38,9 +38,10 @@ const eventWords: Readonly<Record<string, string>> = {
 export function eventState({ action, attributes }: RecordedEvent): State {
   if (attributes['state.new'] === 'down') return { tone: 'bad', text: 'Down' };
   const word = eventWords[action] ?? action.replace('health_status: ', '');
+  const isWarning = action === 'firing' && attributes['severity'] === 'warning';
   const isRollback = /^(?:rollback|paused)/.test(attributes['updatestate.new'] ?? '');
   const tone = eventTones.find(([pattern]) => pattern.test(action))?.[1] ?? 'idle';
-  return { tone: isRollback ? 'warn' : tone, text: titleCase(word) };
+  return { tone: isRollback || isWarning ? 'warn' : tone, text: titleCase(word) };
 }
 
 /** The steps that every task goes through, which would bury everything else. */
@@ -48,17 +49,23 @@ export const isRoutine = ({ type, action }: RecordedEvent): boolean =>
   type === 'task' &&
   !/^(?:running|complete|failed|rejected|shutdown|orphaned|health_status: unhealthy)$/.test(action);
 
-/** "replicas 2 → 3", "error: …". `nameOf` turns the id of a node into its name, and leaves other text alone. */
-export function eventDetails(event: RecordedEvent, nameOf: (text: string) => string): string[] {
-  const { type, attributes } = event;
-  if (type === 'alert') return [sentence(attributes['summary'] ?? '')];
+/** Fields and their values, as in "2 → 3". `nameOf` turns the id of a node into its name, and leaves other text alone. */
+export function eventDetails(
+  { type, attributes }: RecordedEvent,
+  nameOf: (text: string) => string,
+): (readonly [field: string, value: string])[] {
+  if (type === 'alert') return [['', sentence(attributes['summary'] ?? '')]];
   const shown = (key: string): string => nameOf(withoutDigest(attributes[key] ?? ''));
   const fields = new Set(Object.keys(attributes).map((key) => key.replace(/\.(?:old|new)$/, '')));
-  fields.delete('name');
-  return [...fields].sort().map((field) => {
-    const [old, next] = [shown(`${field}.old`), shown(`${field}.new`)];
-    return `${field}: ${shown(field) || (old === '' ? next : `${old} → ${next || 'none'}`)}`;
-  });
+  // The error of a task has its exit code.
+  for (const field of ['name', 'exitCode']) fields.delete(field);
+  const rank = (field: string): number => (field === 'node' ? 0 : field === 'image' ? 2 : 1);
+  return [...fields]
+    .sort((a, b) => rank(a) - rank(b) || compareNames(a, b))
+    .map((field) => {
+      const [old, next] = [shown(`${field}.old`), shown(`${field}.new`)];
+      return [field, shown(field) || (old === '' ? next : `${old} → ${next || 'none'}`)];
+    });
 }
 
 export function eventPath({ type, id, serviceName, nodeId, attributes }: RecordedEvent): string {

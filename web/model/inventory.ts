@@ -56,9 +56,10 @@ const certificateStates: Readonly<Record<CertificateState, State>> = {
 
 export function certificateState(certificate: CertificateStatus | undefined): Noted {
   if (certificate === undefined) return noted('idle', 'Plain HTTP');
-  const { state, warning, lastError, message } = certificate;
+  const { state, warning, lastError, message, issuer } = certificate;
   const { tone, text } = certificateStates[state];
-  return noted(tone === 'ok' && warning ? 'warn' : tone, text, lastError || warning || message);
+  if (tone === 'ok' && warning === '') return noted(tone, text, issuer);
+  return noted(tone === 'ok' ? 'warn' : tone, text, lastError || warning || message);
 }
 
 const containersOf = ({ spec }: Service): readonly ContainerSpec[] => [

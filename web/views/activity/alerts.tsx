@@ -12,7 +12,7 @@ import { pathOfObject } from '../../model/problems.ts';
 import { Action, ActionDialog } from '../../ui/action.tsx';
 import { Filter } from '../../ui/controls.tsx';
 import { Lines, actionColumn } from '../../ui/list.tsx';
-import { Page, Section } from '../../ui/page.tsx';
+import { Facts, Page, Section } from '../../ui/page.tsx';
 import { Empty, Loaded } from '../../ui/states.tsx';
 import { Notice, Status } from '../../ui/status.tsx';
 import { Table } from '../../ui/table.tsx';
@@ -79,7 +79,7 @@ function EndSilence({ silence }: { readonly silence: AlertSilence }): JSX.Elemen
 
 function Summary({ alert }: { readonly alert: Alert }): JSX.Element {
   const { summary, object, cause, remedy, resolution, state } = alert;
-  const texts = state === AlertState.RESOLVED ? [resolution || cause] : [cause, remedy];
+  const isResolved = state === AlertState.RESOLVED;
   const title = sentence(summary).replace(/\.$/, '');
   return (
     <div class="alert-text">
@@ -90,11 +90,13 @@ function Summary({ alert }: { readonly alert: Alert }): JSX.Element {
           {title}
         </a>
       )}
-      {texts.filter(Boolean).map((text) => (
-        <div class="muted small">
-          <Message text={text} />
-        </div>
-      ))}
+      <Facts
+        facts={{
+          Cause: cause && <Message text={cause} />,
+          Remedy: !isResolved && remedy && <Message text={remedy} />,
+          Ended: resolution,
+        }}
+      />
     </div>
   );
 }

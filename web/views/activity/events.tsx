@@ -50,13 +50,21 @@ const columns: readonly Column<RecordedEvent>[] = [
     title: 'Details',
     isWideOnly: true,
     cell: (event) => (
-      <span class="muted small prose">{eventDetails(event, hostOf).join(' · ')}</span>
+      <span class="details">
+        {eventDetails(event, hostOf).map(([field, value]) => (
+          <span>
+            <span class="muted">{field}</span> {value}
+          </span>
+        ))}
+      </span>
     ),
   },
 ];
 
 const textOf = (event: RecordedEvent): string =>
-  [event.type, nameOf(event), eventState(event).text, ...eventDetails(event, hostOf)].join(' ');
+  [event.type, nameOf(event), eventState(event).text, ...eventDetails(event, hostOf).flat()].join(
+    ' ',
+  );
 
 /** Reads only what is new since the last answer, and as many older pages as were asked for. */
 function reader(request: object): (pages: number) => Promise<ListEventsResponse> {

@@ -5,7 +5,7 @@ import { isInService } from '#client/routes/findings';
 import { CertificateState, ControlService } from '#proto';
 import type { CertificateStatus, IngressNode, RouteStatus } from '#proto';
 import { call, can, connection, live, useQuery } from '../../api/index.ts';
-import { tsctl } from '../../model/format.ts';
+import { counted, sentence, tsctl } from '../../model/format.ts';
 import { certificateState, routeState } from '../../model/inventory.ts';
 import { paths } from '../../model/paths.ts';
 import { rankOf } from '../../model/tone.ts';
@@ -92,11 +92,7 @@ const columns: readonly Column<RouteStatus>[] = [
     title: 'Expires',
     isWideOnly: true,
     sort: ({ certificate }) => certificate?.notAfterMs || Number.MAX_SAFE_INTEGER,
-    cell: ({ certificate }) => (
-      <Lines note={certificate?.issuer}>
-        <Time atMs={certificate?.notAfterMs ?? 0} />
-      </Lines>
-    ),
+    cell: ({ certificate }) => <Time atMs={certificate?.notAfterMs ?? 0} />,
   },
   actionColumn(
     ({ certificate }: RouteStatus) =>
@@ -125,6 +121,27 @@ function Ingress({ nodes }: { readonly nodes: readonly IngressNode[] }): JSX.Ele
       ))}
       <Message text="For all problems and their remedies, run 'tsctl doctor routes'." />
     </Notice>
+  );
+}
+
+/** What the cluster says about valid certificates, which is usually the same for all. */
+function Remarks({ routes }: { readonly routes: readonly RouteStatus[] }): JSX.Element {
+  const remarked = routes.flatMap(({ certificate: one }) =>
+    one?.message && certificateState(one).tone === 'ok' ? one : [],
+  );
+  const groups = [...Map.groupBy(remarked, ({ message }) => message)].slice(0, 3);
+  return (
+    <>
+      {groups.map(([message, own]) => {
+        const hosts = [...new Set(own.map(({ host }) => host))];
+        const title = hosts.length > 3 ? counted(hosts.length, 'certificate') : hosts.join(', ');
+        return (
+          <Notice tone="idle" title={title}>
+            <Message text={sentence(message)} />
+          </Notice>
+        );
+      })}
+    </>
   );
 }
 
@@ -160,6 +177,7 @@ export function View(): JSX.Element {
               }
               empty={empty}
             />
+            <Remarks routes={routes} />
           </div>
         )}
       </Loaded>

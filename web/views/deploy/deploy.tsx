@@ -142,58 +142,69 @@ function Prepare({ stack }: { readonly stack: string }): JSX.Element {
   });
 
   const mayDeploy = can('stack', 'deploy');
-  const isStale = failure?.work === 'applying';
-  const isApplicable = planned !== undefined && !isStale && !isEmptyPlan(planned.plan);
-  const label = planned === undefined ? 'Show the plan' : 'Plan again';
-  const actions = (
-    <>
-      {planned !== undefined && running !== 'applying' && (
-        <button type="button" class="button" onClick={() => edit({})}>
-          Back to the file
-        </button>
-      )}
-      {isApplicable && running !== 'planning' ? (
-        <ActionButton
-          label={running === undefined ? 'Apply this plan' : 'Applying…'}
-          icon="deploy"
-          look="primary"
-          verdict={mayDeploy}
-          onClick={apply}
-        />
-      ) : (
-        <ActionButton
-          label={running === undefined ? label : 'Planning…'}
-          look="primary"
-          verdict={mayDeploy}
-          obstacle={draft.text.trim() === '' ? 'Paste or open a Compose file first.' : undefined}
-          onClick={plan}
-        />
-      )}
-    </>
+  const planButton = (label: string): JSX.Element => (
+    <ActionButton
+      label={running === 'planning' ? 'Planning…' : label}
+      look="primary"
+      verdict={mayDeploy}
+      obstacle={draft.text.trim() === '' ? 'Paste or open a Compose file first.' : undefined}
+      onClick={plan}
+    />
   );
-  const flags = ['-c', 'compose.yaml', ...(draft.isPruning ? ['--prune'] : [])];
-  return (
-    <Page
-      title={planned === undefined ? 'Deploy' : `Deploy ${name}`}
-      status={<Steps current={planned === undefined ? 0 : 1} />}
-      actions={actions}
-      isFull={planned === undefined}
-    >
-      {failure !== undefined && <Refusal {...failure} />}
-      <Allowed verdict={mayDeploy}>
-        {planned === undefined ? (
+  if (planned === undefined)
+    return (
+      <Page
+        title="Deploy"
+        status={<Steps current={0} />}
+        actions={planButton('Show the plan')}
+        isFull
+      >
+        {failure !== undefined && <Refusal {...failure} />}
+        <Allowed verdict={mayDeploy}>
           <Edit draft={draft} conversion={conversion} onChange={edit} />
-        ) : (
-          <>
-            <Plan plan={planned.plan} />
-            <div class="field">
-              <span class="muted small">The same in a terminal</span>
-              <Command text={tsctl('stack', 'deploy', ...flags, '--plan-out', 'plan.json', name)} />
-              <Command text={tsctl('apply', 'plan.json')} />
-            </div>
-          </>
-        )}
-      </Allowed>
+        </Allowed>
+      </Page>
+    );
+
+  const back = (
+    <button type="button" class="button" disabled={running === 'applying'} onClick={() => edit({})}>
+      Back to the file
+    </button>
+  );
+  const isSpent = failure !== undefined || running === 'planning';
+  const flags = ['-c', 'compose.yaml', ...(draft.isPruning ? ['--prune'] : [])];
+  // The button that applies is far from the one that has planned, so that a double click applies nothing unseen.
+  return (
+    <Page title={`Deploy ${name}`} status={<Steps current={1} />} actions={back}>
+      <Plan plan={planned.plan} />
+      <div class="card padded column">
+        {failure !== undefined && <Refusal {...failure} />}
+        <div class="field">
+          <span class="muted small">The same in a terminal</span>
+          <Command text={tsctl('stack', 'deploy', ...flags, '--plan-out', 'plan.json', name)} />
+          <Command text={tsctl('apply', 'plan.json')} />
+        </div>
+        <div class="row">
+          <ActionButton
+            label={running === 'applying' ? 'Applying…' : 'Apply this plan'}
+            icon="deploy"
+            look="primary"
+            verdict={mayDeploy}
+            obstacle={
+              isSpent
+                ? 'Plan again first.'
+                : isEmptyPlan(planned.plan)
+                  ? 'There is nothing to apply.'
+                  : undefined
+            }
+            onClick={apply}
+          />
+          <span class="muted small">
+            It is refused if the cluster has changed so that it no longer holds.
+          </span>
+          {isSpent && <span class="push">{planButton('Plan again')}</span>}
+        </div>
+      </div>
     </Page>
   );
 }

@@ -49,6 +49,19 @@ function noteOn({ service, summary, state }: ServiceRow): string {
   return summary && needsAttention(state.tone) ? troubleOf(service, summary) : '';
 }
 
+/** Only during an update do the tasks of an earlier spec not count: scaling and rollbacks keep some. */
+function TaskProgress({ service, summary, state }: ServiceRow): JSX.Element {
+  if (isJob(service)) return <span class="muted">job</span>;
+  const { running = 0, desired = 0 } = summary ?? {};
+  const done = rolloutOf(service) === undefined ? running : updatedCount(summary);
+  return (
+    <span class="progress">
+      <Bar part={done} whole={desired} tone={state.tone} />
+      {done}/{desired}
+    </span>
+  );
+}
+
 const columns: readonly Column<ServiceRow>[] = [
   {
     title: 'Service',
@@ -68,16 +81,8 @@ const columns: readonly Column<ServiceRow>[] = [
     ),
   },
   {
-    title: 'Tasks up to date',
-    cell: ({ service, summary, state }) =>
-      isJob(service) ? (
-        <span class="muted">job</span>
-      ) : (
-        <span class="progress">
-          <Bar part={updatedCount(summary)} whole={summary?.desired ?? 0} tone={state.tone} />
-          {updatedCount(summary)}/{summary?.desired ?? 0}
-        </span>
-      ),
+    title: 'Tasks',
+    cell: (row) => <TaskProgress {...row} />,
   },
   {
     title: 'Image',
