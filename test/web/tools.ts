@@ -6,12 +6,11 @@ import { CertificateState, CertificateStatus, Grant, ListEventsResponse, LogChun
 import { Node, NodeState, NodeStatus, RecordedEvent, Role, RouteStatus, Volume } from '#proto';
 import { VolumeBackup, VolumeBackupPolicy, VolumeSpec, compileLogFilter } from '#proto';
 import type { LocalFile } from '#spec/compose/local-file';
-import { grantsOf } from '#spec/grants';
 import { eventDetails, withNewer } from '../../web/model/activity.ts';
 import { colouredSpans, plainText, withMatches } from '../../web/model/ansi.ts';
 import { convertDraft } from '../../web/model/draft.ts';
 import type { Draft } from '../../web/model/draft.ts';
-import { formOf, grantFlags, optionsOf } from '../../web/model/grant-form.ts';
+import { formOf, grantFlags, grantsIn } from '../../web/model/grant-form.ts';
 import { backupState, certificateState, routeState } from '../../web/model/inventory.ts';
 import { volumeState, volumeUsers } from '../../web/model/inventory.ts';
 import { logOptionsOf, logsCommand } from '../../web/model/log-query.ts';
@@ -219,10 +218,8 @@ test('the form of a role grants what it shows, and nothing that it hides', (t) =
     Grant.create({ role, stackPattern, hasHostAccess });
   const present = [grant(Role.DEPLOYER, 'shop', true), grant(Role.DEPLOYER, 'team-*', true)];
   const form = formOf(present);
-  t.deepEqual(grantsOf(optionsOf(form)), present);
-  t.deepEqual(grantsOf(optionsOf({ ...form, role: 'viewer', stacks: 'a' })), [
-    grant(Role.VIEWER, 'a'),
-  ]);
+  t.deepEqual(grantsIn(form), present);
+  t.deepEqual(grantsIn({ ...form, role: 'viewer', stacks: 'a' }), [grant(Role.VIEWER, 'a')]);
   t.is(
     grantFlags({ ...form, stacks: '', hasHostAccess: false }, true).join(' '),
     '--role deployer --all-stacks --host-access=false',

@@ -10,10 +10,9 @@ export function alertState({ state, severity, silencedUntilMs }: Alert): State {
   if (state === AlertState.RESOLVED) return { tone: 'ok', text: 'Resolved' };
   if (silencedUntilMs > 0) return { tone: 'idle', text: 'Silenced' };
   if (state === AlertState.INHIBITED) return { tone: 'idle', text: 'Inhibited' };
-  if (state === AlertState.PENDING) return { tone: 'busy', text: 'Pending' };
-  return severity === AlertSeverity.CRITICAL
-    ? { tone: 'bad', text: 'Critical' }
-    : { tone: 'warn', text: 'Warning' };
+  const tone = severity === AlertSeverity.CRITICAL ? 'bad' : 'warn';
+  if (state === AlertState.PENDING) return { tone, text: 'Pending' };
+  return { tone, text: tone === 'bad' ? 'Critical' : 'Warning' };
 }
 
 /** "node-down alerts of node host2". */

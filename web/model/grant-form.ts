@@ -1,7 +1,5 @@
 /** The fields that say what a user or token may do. They mean what the flags of `tsctl` mean. */
-import { Role, RoleNames } from '#proto';
-import type { Grant } from '#proto';
-import type { GrantOptions } from '#spec/grants';
+import { Grant, Role, RoleNames } from '#proto';
 
 export interface GrantForm {
   readonly role: string;
@@ -21,27 +19,26 @@ export function formOf(grants: readonly Grant[]): GrantForm {
 }
 
 /** Fields that the role does not have are ignored, as the form hides them. */
-export function optionsOf({
-  role,
-  stacks,
-  hasHostAccess,
-}: GrantForm): Required<Pick<GrantOptions, 'role' | 'hostAccess'>> & GrantOptions {
-  const stack = role === 'admin' ? [] : stacks.split(/[\s,]+/).filter((one) => one !== '');
-  return {
-    role,
-    hostAccess: role === 'deployer' && hasHostAccess,
-    ...(stack.length > 0 ? { stack } : { allStacks: true }),
-  };
+export function grantsIn(form: GrantForm): Grant[] {
+  const role = Role[form.role.toUpperCase() as keyof typeof Role];
+  const patterns = role === Role.ADMIN ? [] : (form.stacks.match(/[^\s,]+/g) ?? []);
+  const hasHostAccess = role === Role.DEPLOYER && form.hasHostAccess;
+  return [...new Set(patterns.length === 0 ? [''] : patterns)].map((stackPattern) =>
+    Grant.create({ role, stackPattern, hasHostAccess }),
+  );
 }
 
 /** `isUpdate`: a flag that is left out would keep what the user has. */
 export function grantFlags(form: GrantForm, isUpdate: boolean): string[] {
-  const { role, stack = [], hostAccess } = optionsOf(form);
-  const isReset = isUpdate && role === 'deployer';
+  const grants = grantsIn(form);
+  const stacks = grants.flatMap(({ stackPattern }) =>
+    stackPattern ? ['--stack', stackPattern] : [],
+  );
+  const isReset = isUpdate && form.role === 'deployer';
   return [
-    ...['--role', role],
-    ...stack.flatMap((pattern) => ['--stack', pattern]),
-    ...(isUpdate && stack.length === 0 ? ['--all-stacks'] : []),
-    ...(hostAccess ? ['--host-access'] : isReset ? ['--host-access=false'] : []),
+    '--role',
+    form.role,
+    ...(isUpdate && stacks.length === 0 ? ['--all-stacks'] : stacks),
+    ...(grants[0]?.hasHostAccess ? ['--host-access'] : isReset ? ['--host-access=false'] : []),
   ];
 }

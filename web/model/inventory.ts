@@ -1,6 +1,6 @@
 /** The states of volumes, routes and certificates, and which services use what. */
 import { isIdle } from '#client/routes/findings';
-import { CertificateState, NodeState, isMissing } from '#proto';
+import { CertificateSource, CertificateState, NodeState, isMissing } from '#proto';
 import type { CertificateStatus, ContainerSpec, Node, RouteStatus, Service, Volume } from '#proto';
 import { nameOf } from './objects.ts';
 import type { State } from './tone.ts';
@@ -56,9 +56,14 @@ const certificateStates: Readonly<Record<CertificateState, State>> = {
 
 export function certificateState(certificate: CertificateStatus | undefined): Noted {
   if (certificate === undefined) return noted('idle', 'Plain HTTP');
-  const { state, warning, lastError, message, issuer } = certificate;
+  const { state, warning, lastError, message, issuer, source } = certificate;
   const { tone, text } = certificateStates[state];
-  if (tone === 'ok' && warning === '') return noted(tone, text, issuer);
+  if (tone === 'ok' && warning === '')
+    return noted(
+      tone,
+      text,
+      source === CertificateSource.CLUSTER ? 'from the cluster’s CA' : issuer,
+    );
   return noted(tone === 'ok' ? 'warn' : tone, text, lastError || warning || message);
 }
 

@@ -1,8 +1,7 @@
 import { ControlService } from '#proto';
 import { lifeOf } from '../../access/expiry.ts';
-import { addGrantFlags } from '../../access/grants.ts';
-import { grantsOf } from '#spec/grants';
-import type { GrantOptions } from '#spec/grants';
+import { addGrantFlags, grantsOf } from '../../access/grants.ts';
+import type { GrantOptions } from '../../access/grants.ts';
 import { addInvitationFlags, printInvitation } from '../../access/invitation.ts';
 import type { InvitationOptions } from '../../access/invitation.ts';
 import type { CommandModule } from '../../command.ts';

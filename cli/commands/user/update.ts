@@ -1,8 +1,7 @@
 import { UsageError } from '#lib';
 import { ControlService } from '#proto';
-import { addGrantFlags } from '../../access/grants.ts';
-import { grantsOf } from '#spec/grants';
-import type { GrantOptions } from '#spec/grants';
+import { addGrantFlags, grantsOf } from '../../access/grants.ts';
+import type { GrantOptions } from '../../access/grants.ts';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
 

@@ -4,10 +4,10 @@ import { useState } from 'preact/hooks';
 import { listTokens } from '#client/lists';
 import { ControlService, Credential } from '#proto';
 import type { TokenDetails } from '#proto';
-import { grantCells, grantsOf } from '#spec/grants';
+import { grantCells } from '#spec/grants';
 import { call, can, connection, useQuery } from '../../api/index.ts';
 import { tsctl } from '../../model/format.ts';
-import { formOf, grantFlags, optionsOf } from '../../model/grant-form.ts';
+import { formOf, grantFlags, grantsIn } from '../../model/grant-form.ts';
 import { sortedBy } from '../../model/rows.ts';
 import { Action, ActionDialog } from '../../ui/action.tsx';
 import { Filter } from '../../ui/controls.tsx';
@@ -30,7 +30,7 @@ function CreateDialog(): JSX.Element {
   const [form, setForm] = useState(formOf([]));
   const [days, setDays] = useState(90);
   const run = async (): Promise<string> => {
-    const request = { name, grants: grantsOf(optionsOf(form)), lifeMs: days * dayMs };
+    const request = { name, grants: grantsIn(form), lifeMs: days * dayMs };
     const { token, managerAddresses } = await call(ControlService.createToken, request);
     showOnce(
       `Token ${name}`,

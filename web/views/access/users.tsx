@@ -4,10 +4,10 @@ import { useState } from 'preact/hooks';
 import { listUsers } from '#client/lists';
 import { ControlService, User } from '#proto';
 import type { Invitation, UserDetails } from '#proto';
-import { grantCells, grantsOf } from '#spec/grants';
+import { grantCells } from '#spec/grants';
 import { call, can, connection, session, useQuery } from '../../api/index.ts';
 import { counted, tsctl } from '../../model/format.ts';
-import { formOf, grantFlags, optionsOf } from '../../model/grant-form.ts';
+import { formOf, grantFlags, grantsIn } from '../../model/grant-form.ts';
 import { sortedBy } from '../../model/rows.ts';
 import { Action, ActionDialog } from '../../ui/action.tsx';
 import { Allowed } from '../../ui/allowed.tsx';
@@ -45,7 +45,7 @@ function CreateDialog(): JSX.Element {
   const [name, setName] = useState('');
   const [form, setForm] = useState(formOf([]));
   const run = async (): Promise<string> => {
-    const grants = grantsOf(optionsOf(form));
+    const grants = grantsIn(form);
     showInvitation(name, (await call(ControlService.createUser, { name, grants })).invitation);
     return `User ${name} was created.`;
   };
@@ -67,7 +67,7 @@ function RoleDialog({ user }: { readonly user: User }): JSX.Element {
   const [form, setForm] = useState(formOf(user.grants));
   const run = async (): Promise<string> => {
     const request = { ref: user.id, version: user.meta?.version ?? 0 };
-    await call(ControlService.updateUser, { ...request, grants: grantsOf(optionsOf(form)) });
+    await call(ControlService.updateUser, { ...request, grants: grantsIn(form) });
     return `The role of ${user.name} was changed.`;
   };
   return (

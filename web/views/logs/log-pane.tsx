@@ -27,8 +27,8 @@ interface PaneProps {
   readonly isLive: boolean;
 }
 
-/** Red is left to the lines themselves. */
-const labelColours = ['blue', 'magenta', 'cyan', 'green', 'yellow', 'grey'];
+/** Red and yellow are left to the lines themselves. */
+const labelColours = ['blue', 'magenta', 'cyan', 'green', 'grey'];
 /** With fewer columns, the time and the task have a row of their own. */
 const narrowColumns = 80;
 const spareRows = 10;

@@ -158,7 +158,11 @@ function Reader(props: {
           <NoLines asked={asked} isLive={isLive} />
         )}
         <div class="panel-bar small">
-          {isLive && status.value.kind === 'live' && <Status tone="ok" text="Live" />}
+          {phase === 'filling' || (phase === 'open' && !isLive) ? (
+            <Status tone="busy" text="Reading" />
+          ) : (
+            isLive && status.value.kind === 'live' && <Status tone="ok" text="Live" />
+          )}
           <span class="muted">{countText(logs, options)}</span>
           <div class="push wide-only">
             <Command text={logsCommand(asked, options)} />

@@ -13,10 +13,13 @@ import type { LogSnapshot } from '../../model/log-ring.ts';
 const drawPeriodMs = 80;
 /** A stream that is followed does not say when the past is over. */
 const quietAfterMs = 1_500;
+/** The clocks of nodes differ, so a line is late only if it is this much older than the newest. */
+const lateMs = 5_000;
 const taskReadPeriodMs = 500;
 
 export interface Logs extends LogSnapshot {
-  readonly phase: 'loading' | 'open' | 'ended';
+  /** `filling`: lines still arrive that are older than others, since every task sends its past at its own pace. */
+  readonly phase: 'loading' | 'filling' | 'open' | 'ended';
   /** Those that have written lines, unless the cluster has forgotten them. */
   readonly tasks: ReadonlyMap<string, Task>;
   /** Errors by the id of a node that has sent no line since. */
@@ -48,6 +51,7 @@ async function readInto(
   const [tasks, unreachable] = [new Map<string, Task>(), new Map<string, string>()];
   const state: { phase: Logs['phase']; error: unknown } = { phase: 'loading', error: undefined };
   const changed = new Wakeup();
+  let [newestMs, lastLateAtMs] = [0, 0];
   const open = (): void => {
     if (state.phase === 'loading') state.phase = 'open';
     changed.trigger();
@@ -75,6 +79,8 @@ async function readInto(
         unreachable.delete(chunk.nodeId);
       if (!seen.has(chunk.taskId) && !tasks.has(chunk.taskId)) due.trigger();
       seen.add(chunk.taskId);
+      newestMs = Math.max(newestMs, chunk.atMs);
+      if (chunk.atMs < newestMs - lateMs) lastLateAtMs = clock.now();
       ring.add(chunk);
     }
   };
@@ -91,7 +97,10 @@ async function readInto(
   });
   for (;;) {
     await changed.wait(signal);
-    show({ ...ring.snapshot(), ...state, tasks, unreachable });
+    const isFilling = state.phase === 'open' && clock.now() - lastLateAtMs < quietAfterMs;
+    if (isFilling) changed.trigger();
+    const phase = isFilling ? 'filling' : state.phase;
+    show({ ...ring.snapshot(), phase, error: state.error, tasks, unreachable });
     await sleep(clock, drawPeriodMs, signal);
   }
 }
