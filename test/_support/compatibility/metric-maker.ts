@@ -78,6 +78,7 @@ const anything: unknown = new Proxy(function () {}, {
     Reflect.getOwnPropertyDescriptor(target, key) ?? {
       ...{ value: anything, enumerable: true, configurable: true },
     },
+  set: () => true,
   apply: () => anything,
   construct: () => anything as object,
 });
