@@ -138,8 +138,8 @@ export const networkMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'manager/dispatcher/network-feed.ts',
-        find: 'const isDeferred = this.#stops.has(task.id) ||',
-        replace: 'const isDeferred =',
+        find: 'return this.#stops.has(taskId) ||',
+        replace: 'return',
       },
     ],
     suite: holds,
