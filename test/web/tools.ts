@@ -106,7 +106,7 @@ test('a search is text in any case unless it is a pattern, and a closed period i
   const options = logOptionsOf(query, 10, 0);
   const isWanted = await compileLogFilter(options);
   t.deepEqual([isWanted(bytes('x A.B (y')), isWanted(bytes('axb ('))], [true, false]);
-  t.is(logsCommand(query, options), "tsctl stack logs -f --tail 500 --grep '(?i)a\\.b \\(' shop");
+  t.is(logsCommand(query, options), "tsctl stack logs -f --tail 200 --grep '(?i)a\\.b \\(' shop");
   const past = { ...query, search: '', range: { since: '2h', until: '1970-01-01T02:00:00Z' } };
   t.like(logOptionsOf(past, 10, 3 * 3_600_000), {
     follow: false,

@@ -17,7 +17,7 @@ export interface LogQuery {
 }
 
 /** Without a range, about this many lines are read at first, from all tasks together. */
-const latestLines = 5_000;
+const latestLines = 2_000;
 
 export function logOptionsOf(query: LogQuery, taskCount: number, nowMs: number): LogOptions {
   const { search, isPattern } = query;

@@ -200,7 +200,7 @@ function Prepare({ stack }: { readonly stack: string }): JSX.Element {
             onClick={apply}
           />
           <span class="muted small">
-            It is refused if the cluster has changed so that it no longer holds.
+            If the cluster has changed and the plan no longer fits, nothing is applied.
           </span>
           {isSpent && <span class="push">{planButton('Plan again')}</span>}
         </div>

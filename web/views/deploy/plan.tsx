@@ -42,7 +42,12 @@ const columns: readonly Column<PlannedTask>[] = [
 ];
 
 function PlannedChange({ object }: { readonly object: PlannedObject }): JSX.Element {
-  const { kind, type, name, fields } = object;
+  const { kind, type, name } = object;
+  // This label only repeats the image.
+  const isRepeated = object.fields.some(({ path }) => path === 'image');
+  const fields = object.fields.filter(
+    ({ path }) => !isRepeated || path !== 'labels.com.docker.stack.image',
+  );
   const heading = (
     <>
       <span class={`count verb tone-${changes[kind].tone}`}>{changes[kind].text}</span>
