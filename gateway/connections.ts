@@ -42,11 +42,11 @@ export class Connections {
   }
 
   /** Gives an unauthenticated connection its full time again, so that it is not closed while it loads a file of the page. */
-  extend(address: string): void {
+  extend(address: string, ms = this.#limits.unauthenticatedMs): void {
     const connection = this.#all.get(address);
     if (connection?.deadline === undefined) return;
     connection.deadline.cancel();
-    connection.deadline = this.#clock.after(this.#limits.unauthenticatedMs, connection.close);
+    connection.deadline = this.#clock.after(ms, connection.close);
   }
 
   /** Idempotent. */

@@ -91,7 +91,12 @@ export class DashboardRoute implements Route {
     const name = /^session\/(\w+)$/.exec(rest)?.[1] ?? '';
     const act = Object.hasOwn(this.#actions, name) ? this.#actions[name] : undefined;
     if (file === undefined && (act === undefined || request.method !== 'POST')) throw noSuchPath();
-    this.#parts.connections.extend(addressOf(request.socket));
+    const [{ connections, limits }, address] = [this.#parts, addressOf(request.socket)];
+    if (file !== undefined) {
+      // In a checkout, the first request builds the page.
+      connections.extend(address, limits.callMs);
+      await this.page.load().finally(() => connections.extend(address));
+    } else connections.extend(address);
     if (file !== undefined) await this.page.send(file, request, response);
     else if (act !== undefined) await this.#act(act, request, response);
   }

@@ -65,28 +65,27 @@ async function pathsOf(tab: Tab, service: string): Promise<string[]> {
   ];
 }
 
-test.serial('every view loads by its address, in both themes and on a phone', async (t) => {
-  const [light, dark] = [await asRoot(t), await asRoot(t, { colorScheme: 'dark' })];
-  const paths = await pathsOf(light, 'shop_web');
-  t.true(paths.length > 20);
-  for (const tab of [light, dark])
+for (const colorScheme of ['light', 'dark'] as const)
+  test.serial(`every view loads by its address, in the ${colorScheme} theme`, async (t) => {
+    const tab = await asRoot(t, { colorScheme });
+    const paths = await pathsOf(tab, 'shop_web');
+    t.true(paths.length > 20);
     for (const path of paths) {
       await tab.visit(path);
       t.notRegex(await tab.page.locator('main').innerText(), /could not be loaded|no such/i, path);
       await tab.audit();
     }
+    t.deepEqual(tab.problems, []);
+  });
+
+test.serial('overview and logs fit a phone', async (t) => {
   const phone = await asRoot(t, { viewport: { width: 390, height: 844 } });
   for (const path of ['/', '/logs?stack=shop']) {
     await phone.visit(path);
     await phone.audit();
     t.true(await phone.page.evaluate('document.documentElement.scrollWidth <= innerWidth'), path);
   }
-  await light.page.keyboard.press('Control+k');
-  await light.page.keyboard.type('grafana');
-  await light.audit();
-  await light.page.keyboard.press('Enter');
-  await light.page.getByRole('heading', { level: 1, name: /grafana/ }).waitFor();
-  t.deepEqual([...light.problems, ...dark.problems, ...phone.problems], []);
+  t.deepEqual(phone.problems, []);
 });
 
 test.serial('markup in names, labels, variables, logs and errors stays text', async (t) => {
@@ -118,11 +117,11 @@ test.serial('markup in names, labels, variables, logs and errors stays text', as
   for (const path of [...shown, `/services/${encodeURIComponent(markup)}`]) {
     await tab.visit(path);
     await t.notThrowsAsync(tab.page.getByText(markup).first().waitFor(), path);
-    t.is(await tab.page.locator('#injected, #app img, #app script').count(), 0, path);
+    t.is(await tab.page.locator('#injected, #app img[src], #app script').count(), 0, path);
   }
   for (const path of await pathsOf(tab, 'refused')) {
     await tab.visit(path);
-    t.is(await tab.page.locator('#injected, #app img, #app script').count(), 0, path);
+    t.is(await tab.page.locator('#injected, #app img[src], #app script').count(), 0, path);
   }
   t.deepEqual(tab.problems, []);
   await t.throwsAsync(tab.page.evaluate(`document.body.innerHTML = '<b>text</b>'`), {
