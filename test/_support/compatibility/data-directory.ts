@@ -88,6 +88,8 @@ export function shapeOf({ files }: StoredDirectory): readonly string[] {
   return Object.entries(files).flatMap(([name, content]) => {
     const bytes = Buffer.from(content, 'base64');
     const kind = name.split('.').at(-1) ?? '';
+    // These names contain times and sizes, and end with the format.
+    if (name.startsWith('raft/history/')) return [name.replaceAll(/-\d+/g, '')];
     if (kind !== 'json') return [`${name} ${bytes.toString('hex', 0, headerBytes[kind] ?? 0)}`];
     const value = JSON.parse(bytes.toString()) as { readonly format?: number };
     return [`${name} format ${value.format ?? 1}`, ...namesIn(value, name)];
