@@ -3,7 +3,7 @@
  * `client/` work here too. Nothing in the page decides about permissions: `can` repeats what the managers say.
  */
 export { clock } from './clock.ts';
-export { call, connection, stream } from './connection.ts';
+export { call, connection } from './connection.ts';
 export { useNodeTasks, useQuery, useServiceTasks } from './hooks.ts';
 export type { Query } from './hooks.ts';
 export { live, start, status } from './live.ts';
