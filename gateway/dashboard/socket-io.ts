@@ -80,6 +80,11 @@ export class PageSocket {
 
   start(): void {
     const socket = this.#socket;
+    const { clock, limits } = this.#options;
+    // A proxy may reuse a connection that another client has authenticated, and which therefore has no deadline.
+    this.#timer = clock.after(limits.firstMessageMs, () =>
+      this.#close(new ClusterError('DEADLINE_EXCEEDED', 'the session was not accepted in time')),
+    );
     socket.on('message', (data) => {
       try {
         if (!this.#isClosed) this.#receive(decode(SocketFrame, data as Buffer));
@@ -127,6 +132,7 @@ export class PageSocket {
     const { caller } = await this.#options.identify(proof);
     if (this.#isClosed) return;
     this.#release = this.#options.calls.begin(caller);
+    this.#timer?.cancel();
     this.#send({});
     this.#checkLater(proof);
   }

@@ -70,7 +70,11 @@ const open = <Request, Response>(
 const call = async <Request, Response>(...all: Parameters<typeof open<Request, Response>>) =>
   (await open(...all).next()).value as Response;
 
-async function aWorld(t: ExecutionContext, handlers: Partial<GatewayOptions['control']> = {}) {
+async function aWorld(
+  t: ExecutionContext,
+  handlers: Partial<GatewayOptions['control']> = {},
+  limits: GatewayOptions['limits'] = {},
+) {
   const time = { shiftMs: 0 };
   const clock = { ...systemClock(), now: () => Date.now() + time.shiftMs };
   const { store } = makeTestStore({ clock });
@@ -98,7 +102,7 @@ async function aWorld(t: ExecutionContext, handlers: Partial<GatewayOptions['con
       authenticationHandlers({ ...parts, ...access, store: own }),
     ),
   };
-  const gateway = await startTestGateway(options);
+  const gateway = await startTestGateway({ ...options, limits });
   t.teardown(() => Promise.all([gateway.close(), audit.stop()]));
   const origin = `https://127.0.0.1:${gateway.port}`;
   const headersOf = ({ cookie }: Session) => ({ cookie: cookie.replace(/;.*/, '') });
@@ -277,6 +281,12 @@ test('a malformed frame closes the connection, and a stranger may send only litt
   );
   t.deepEqual(await answerTo(frame({ id: 1, method: 'ListNodes' })), ['UNAUTHENTICATED']);
   t.deepEqual(await answerTo(frame({ proof, messages: [new Uint8Array(1 << 20)] })), []);
+});
+
+test('a WebSocket that shows no session is closed', async (t) => {
+  const { socket } = await aWorld(t, {}, { firstMessageMs: 20 });
+  const [data] = (await once(socket({ cookie: '', proof: '' }), 'message')) as [Buffer];
+  t.is(SocketFrame.decode(data).error?.code, 'DEADLINE_EXCEEDED');
 });
 
 test('the summary follows tasks and nodes, and has only what the role shows', async (t) => {
