@@ -16,6 +16,7 @@ const gate: readonly string[] = [
   'names',
   'shutdown',
   'shims',
+  'pipes',
 ];
 
 /** Files that run alone: those that check that no request is lost during failures, or use all CPUs. */

@@ -1,3 +1,4 @@
+/** Not among the unit tests: when a worker thread ends, it closes again the descriptors that it has passed to sockets. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,8 +7,8 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { Shell } from '#agent/host/shell-io';
 import { Pipes } from '#agent/runtime/containerd/exec/pipes-io';
-import { poll } from '../../../_support/poll.ts';
-import { VirtualClock } from '../../../_support/virtual-clock.ts';
+import { poll } from '../_support/poll.ts';
+import { VirtualClock } from '../_support/virtual-clock.ts';
 
 const shell = new Shell();
 test.after.always(() => shell.close());
