@@ -16,11 +16,13 @@ const gate: readonly string[] = [
   'names',
   'shutdown',
   'shims',
+  'pipes',
 ];
 
 /** Files that run alone: those that check that no request is lost during failures, or use all CPUs. */
 const alone: readonly string[] = [
   'alerts',
+  'dashboard',
   'linearizability',
   'load-balancer',
   'managers',

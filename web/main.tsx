@@ -8,9 +8,12 @@ import { followLinks } from './ui/location.ts';
 import 'uplot/dist/uPlot.min.css';
 import './style/tokens.css';
 import './style/base.css';
+import './style/controls.css';
 import './style/components.css';
 import './style/shell.css';
 import './style/views.css';
+import './style/tools.css';
+import './style/lists.css';
 
 applyTheme();
 followLinks();

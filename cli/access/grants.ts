@@ -1,4 +1,4 @@
-/** The flags that say what a user or token may do, and how that is shown. */
+/** The flags that say what a user or token may do. */
 import type { Command } from 'commander';
 import { UsageError } from '#lib';
 import { Grant, Role } from '#proto';
@@ -59,17 +59,4 @@ export function grantsOf(options: GrantOptions, present: readonly Grant[] = []):
     const keepsHostAccess = grant.hasHostAccess && grant.role === next;
     return { ...grant, role: next, hasHostAccess: options.hostAccess ?? keepsHostAccess };
   });
-}
-
-const distinct = (texts: readonly string[]): string => [...new Set(texts)].join(', ');
-
-const roleText = ({ role, hasHostAccess }: Grant): string => {
-  const name = Object.entries(roles).find(([, value]) => value === role)?.[0] ?? 'none';
-  return hasHostAccess && role !== Role.ADMIN ? `${name} (host access)` : name;
-};
-
-/** The columns ROLE and STACKS. */
-export function grantCells(grants: readonly Grant[]): readonly [string, string] {
-  const patterns = grants.map(({ stackPattern }) => stackPattern || '(all)');
-  return [distinct(grants.map(roleText)) || 'none', distinct(patterns)];
 }

@@ -13299,6 +13299,7 @@ export interface ServiceSummary {
   readonly outdated: number;
   readonly failed: number;
   readonly failedTask?: Task | undefined;
+  readonly lost: number;
 }
 export const ServiceSummary: MessageCodec<ServiceSummary> = {
   typeName: 'tessera.v1.ServiceSummary',
@@ -13312,9 +13313,10 @@ export const ServiceSummary: MessageCodec<ServiceSummary> = {
     { name: 'outdated', number: 7, type: 'uint32', shape: 'one' },
     { name: 'failed', number: 8, type: 'uint32', shape: 'one' },
     { name: 'failedTask', number: 9, type: 'object', shape: 'one', message: (): MessageCodec<never> => Task as MessageCodec<never> },
+    { name: 'lost', number: 10, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { id: '', running: 0, desired: 0, completed: 0, pending: 0, outdated: 0, failed: 0, ...init };
+    return { id: '', running: 0, desired: 0, completed: 0, pending: 0, outdated: 0, failed: 0, lost: 0, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -13326,6 +13328,7 @@ export const ServiceSummary: MessageCodec<ServiceSummary> = {
     if (m.outdated !== 0) w.uint32(56).uint32(m.outdated);
     if (m.failed !== 0) w.uint32(64).uint32(m.failed);
     if (m.failedTask !== undefined) Task.write(m.failedTask, w.uint32(74).fork()).ldelim();
+    if (m.lost !== 0) w.uint32(80).uint32(m.lost);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -13364,6 +13367,9 @@ export const ServiceSummary: MessageCodec<ServiceSummary> = {
           break;
         case 9:
           m.failedTask = Task.read(r, r.uint32() + r.pos);
+          break;
+        case 10:
+          m.lost = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -18340,6 +18346,7 @@ export interface TaskOutput {
   readonly atMs: number;
   readonly chunks: readonly Uint8Array[];
   readonly slot: number;
+  readonly stack: string;
 }
 export const TaskOutput: MessageCodec<TaskOutput> = {
   typeName: 'tessera.v1.TaskOutput',
@@ -18350,9 +18357,10 @@ export const TaskOutput: MessageCodec<TaskOutput> = {
     { name: 'atMs', number: 4, type: 'uint64', shape: 'one' },
     { name: 'chunks', number: 5, type: 'bytes', shape: 'list' },
     { name: 'slot', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'stack', number: 7, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { taskId: '', serviceId: '', nodeId: '', atMs: 0, chunks: [], slot: 0, ...init };
+    return { taskId: '', serviceId: '', nodeId: '', atMs: 0, chunks: [], slot: 0, stack: '', ...init };
   },
   write(m, w) {
     if (m.taskId !== '') w.uint32(10).string(m.taskId);
@@ -18361,6 +18369,7 @@ export const TaskOutput: MessageCodec<TaskOutput> = {
     if (m.atMs !== 0) w.uint32(32).uint64(safe(m.atMs, 'atMs'));
     for (const v of m.chunks) w.uint32(42).bytes(v);
     if (m.slot !== 0) w.uint32(48).uint32(m.slot);
+    if (m.stack !== '') w.uint32(58).string(m.stack);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -18390,6 +18399,9 @@ export const TaskOutput: MessageCodec<TaskOutput> = {
           break;
         case 6:
           m.slot = r.uint32();
+          break;
+        case 7:
+          m.stack = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -19701,6 +19713,7 @@ export interface CreateLogDrainRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly caPem: string;
   readonly replace: boolean;
+  readonly reset: boolean;
 }
 export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
   typeName: 'tessera.v1.CreateLogDrainRequest',
@@ -19710,9 +19723,10 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
     { name: 'headers', number: 3, type: 'string', shape: 'map' },
     { name: 'caPem', number: 4, type: 'string', shape: 'one' },
     { name: 'replace', number: 5, type: 'bool', shape: 'one' },
+    { name: 'reset', number: 6, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { name: '', url: '', headers: {}, caPem: '', replace: false, ...init };
+    return { name: '', url: '', headers: {}, caPem: '', replace: false, reset: false, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -19725,6 +19739,7 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
     }
     if (m.caPem !== '') w.uint32(34).string(m.caPem);
     if (m.replace !== false) w.uint32(40).bool(m.replace);
+    if (m.reset !== false) w.uint32(48).bool(m.reset);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -19751,6 +19766,9 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
           break;
         case 5:
           m.replace = r.bool();
+          break;
+        case 6:
+          m.reset = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

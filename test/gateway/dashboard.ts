@@ -20,7 +20,7 @@ import { ClusterSpec, ControlService, LogChunk, Role, RootCa, SocketFrame } from
 import { NodeState, TaskState, TaskStatus, tokenOfLoginCode } from '#proto';
 import type { Caller, Method, SummaryUpdate } from '#proto';
 import { aCaller, aGrant } from '#test/_support/callers';
-import { aCall, aReadyNode, aSpec, makeTestControl } from '#test/_support/control';
+import { aCall, aReadyNode, aSpec, makeTestControl, withContainer } from '#test/_support/control';
 import { startTestGateway } from '#test/_support/gateway';
 import { aTask } from '#test/_support/objects';
 import { poll } from '#test/_support/poll';
@@ -70,7 +70,11 @@ const open = <Request, Response>(
 const call = async <Request, Response>(...all: Parameters<typeof open<Request, Response>>) =>
   (await open(...all).next()).value as Response;
 
-async function aWorld(t: ExecutionContext, handlers: Partial<GatewayOptions['control']> = {}) {
+async function aWorld(
+  t: ExecutionContext,
+  handlers: Partial<GatewayOptions['control']> = {},
+  limits: GatewayOptions['limits'] = {},
+) {
   const time = { shiftMs: 0 };
   const clock = { ...systemClock(), now: () => Date.now() + time.shiftMs };
   const { store } = makeTestStore({ clock });
@@ -98,7 +102,7 @@ async function aWorld(t: ExecutionContext, handlers: Partial<GatewayOptions['con
       authenticationHandlers({ ...parts, ...access, store: own }),
     ),
   };
-  const gateway = await startTestGateway(options);
+  const gateway = await startTestGateway({ ...options, limits });
   t.teardown(() => Promise.all([gateway.close(), audit.stop()]));
   const origin = `https://127.0.0.1:${gateway.port}`;
   const headersOf = ({ cookie }: Session) => ({ cookie: cookie.replace(/;.*/, '') });
@@ -279,6 +283,12 @@ test('a malformed frame closes the connection, and a stranger may send only litt
   t.deepEqual(await answerTo(frame({ proof, messages: [new Uint8Array(1 << 20)] })), []);
 });
 
+test('a WebSocket that shows no session is closed', async (t) => {
+  const { socket } = await aWorld(t, {}, { firstMessageMs: 20 });
+  const [data] = (await once(socket({ cookie: '', proof: '' }), 'message')) as [Buffer];
+  t.is(SocketFrame.decode(data).error?.code, 'DEADLINE_EXCEEDED');
+});
+
 test('the summary follows tasks and nodes, and has only what the role shows', async (t) => {
   const { store, control, logIn, connect } = await aWorld(t);
   const create = async (stack: string): Promise<string> => {
@@ -332,6 +342,31 @@ test('the summary follows tasks and nodes, and has only what the role shows', as
       failedTask: { id: 't3', status: { error: '<details need the role operator>' } },
     },
   ]);
+  const [service, running] = store.view(
+    (tx) => [tx.get('service', shop), tx.get('task', 't1')] as const,
+  );
+  if (service === undefined || running === undefined) return t.fail();
+  // As after a rollback, the first has an earlier version but the current spec.
+  for (const [env, outdated] of [
+    ['A=new', 0],
+    ['A=old', 1],
+  ] as const) {
+    await store.update((tx) => {
+      const spec = withContainer({ env: ['A=new'] });
+      const [stored, own] = [tx.get('service', shop) ?? service, tx.get('task', 't1') ?? running];
+      tx.update('service', {
+        ...stored,
+        specVersion: 9,
+        spec: { ...spec, name: 'shop_web', labels: service.spec?.labels ?? {} },
+      });
+      tx.update('task', {
+        ...own,
+        imageDigests: stored.imageDigests,
+        spec: withContainer({ env: [env] }).task,
+      });
+    });
+    t.like((await next())('serviceSummaries'), [{ outdated }]);
+  }
   await store.update((tx) => {
     const node = tx.get('node', 'n1');
     if (node?.status)

@@ -23,9 +23,21 @@ export const routes: readonly Route[] = [
   { pattern: '/services', load: () => import('../views/services/services.tsx') },
   { pattern: '/services/:name/:tab?', load: () => import('../views/services/service.tsx') },
   { pattern: '/tasks/:id', load: () => import('../views/tasks/task.tsx') },
+  { pattern: '/tasks/:id/terminal', load: () => import('../views/terminal/terminal.tsx') },
+  { pattern: '/logs', load: () => import('../views/logs/logs.tsx') },
+  { pattern: '/deploy', load: () => import('../views/deploy/deploy.tsx') },
   { pattern: '/nodes', load: () => import('../views/nodes/nodes.tsx') },
   { pattern: '/nodes/:name', load: () => import('../views/nodes/node.tsx') },
   { pattern: '/simulate', load: () => import('../views/nodes/loss.tsx') },
+  { pattern: '/jobs', load: () => import('../views/data/jobs.tsx') },
+  { pattern: '/routes', load: () => import('../views/data/routes.tsx') },
+  { pattern: '/volumes', load: () => import('../views/data/volumes.tsx') },
+  { pattern: '/secrets', load: () => import('../views/data/secrets.tsx') },
+  { pattern: '/alerts', load: () => import('../views/activity/alerts.tsx') },
+  { pattern: '/events', load: () => import('../views/activity/events.tsx') },
+  { pattern: '/audit', load: () => import('../views/activity/audit.tsx') },
+  { pattern: '/users', load: () => import('../views/access/users.tsx') },
+  { pattern: '/tokens', load: () => import('../views/access/tokens.tsx') },
 ];
 
 export interface NavEntry {

@@ -4,9 +4,9 @@
  *   screenshots.ts serve [--calm]    keeps a cluster running, which later calls use; Ctrl-C stops it
  *   screenshots.ts [OPTION...] VIEW...
  *
- * A VIEW is a path, and steps after `::`, each of which is `click=TEXT`, `press=KEY`, `type=TEXT`, `wait=MS` or `see=TEXT`:
+ * A VIEW is a path, and steps after `::`, each of which is `click=TEXT`, `focus=LABEL`, `press=KEY`, `type=TEXT`, `wait=MS` or `see=TEXT`:
  * '/services/shop_web::click=Scale'. The options are --dark, --phone, --full (the whole page), --axe, --role ROLE,
- * --scale FACTOR, --calm (nothing fails), --host HOST (a cluster, as for tsctl), --out FOLDER (default build/screenshots)
+ * --scale FACTOR, --calm (no failure, no canary), --host HOST (a cluster, as for tsctl), --out FOLDER (default build/screenshots)
  * and, for one view, --as FILE.
  */
 import { once } from 'node:events';
@@ -40,7 +40,11 @@ const { values: options, positionals: views } = parseArgs({
 
 async function startCluster(): Promise<{ socket: string; close(): Promise<void> }> {
   const cluster = await (await import('./example-cluster.ts')).startExampleCluster();
-  if (!options.calm) await cluster.addTrouble();
+  if (!options.calm) {
+    const canary = '--update-canary 2 --image registry.example.com/shop/web:2.16.0';
+    await cluster.lab.tsctl(`service update ${canary} shop_web`.split(' '));
+    await cluster.addTrouble();
+  }
   return { socket: cluster.lab.daemon('host1').socket, close: () => cluster.close() };
 }
 
@@ -55,6 +59,7 @@ async function perform(page: Page, step: string): Promise<void> {
   const [, kind, value = ''] = /^(\w+)=(.*)$/s.exec(step) ?? [];
   const named = (role: 'button' | 'link') => page.getByRole(role, { name: value });
   if (kind === 'click') await named('button').or(named('link')).last().click();
+  else if (kind === 'focus') await page.getByLabel(value, { exact: true }).focus();
   else if (kind === 'press') await page.keyboard.press(value);
   else if (kind === 'type') await page.keyboard.insertText(value);
   else if (kind === 'wait') await page.waitForTimeout(Number(value));
@@ -116,6 +121,10 @@ if (views[0] === 'serve') {
   await shootAll(options.host ?? `unix://${kept}`);
 else {
   const cluster = await startCluster();
-  await shootAll(`unix://${cluster.socket}`).finally(() => cluster.close());
+  try {
+    await shootAll(`unix://${cluster.socket}`);
+  } finally {
+    await cluster.close();
+  }
 }
 process.exit();

@@ -29,7 +29,7 @@ function Verdict({ verdict }: { readonly verdict: NodeVerdict }): JSX.Element {
   return (
     <>
       <span>{filter === '' ? <Status tone="ok" text="Suitable" /> : reasons.join('; ')}</span>{' '}
-      <span class="muted small">{details.filter(Boolean).join(' · ')}</span>
+      <span class="muted small">{details.filter(Boolean).map((text) => `· ${text} `)}</span>
     </>
   );
 }
@@ -69,7 +69,7 @@ export function Explanation({
 }): JSX.Element {
   const { taskName, taskCount, reason, details, untilMs, nodes, hints } = explanation;
   return (
-    <div class={nodes.length > 0 ? 'split' : ''}>
+    <div class={nodes.length > 0 && hints.length > 0 ? 'split' : 'column'}>
       <div class="card padded column">
         <div>
           <h3>{taskCount > 1 ? `${taskName} and ${taskCount - 1} more` : taskName}</h3>
