@@ -5,7 +5,7 @@ import { Agent, request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
 import { Gateway } from '#gateway';
-import type { GatewayOptions } from '#gateway';
+import type { DockerOptions, GatewayOptions } from '#gateway';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { methods } from '#manager/api/methods';
@@ -117,6 +117,7 @@ async function makeCertificates(): NonNullable<typeof shared> {
 /** `close` also stops the server. */
 export async function startTestGateway(
   options: Pick<GatewayOptions, 'control' | 'authenticate'> & Partial<GatewayOptions>,
+  docker?: DockerOptions,
 ): Promise<GatewayClient> {
   const { certificate, rootPem } = await (shared ??= makeCertificates());
   const basics = { clock: systemClock(), log: silentLogger, metrics: silentMetrics };
@@ -128,7 +129,7 @@ export async function startTestGateway(
     certificate,
     ...options,
   };
-  const gateway = new Gateway(all);
+  const gateway = new Gateway(all, docker);
   const client = new GatewayClient(await gateway.listen('127.0.0.1', 0), rootPem);
   const closeClient = client.close.bind(client);
   client.close = () => closeClient().then(() => gateway.close());

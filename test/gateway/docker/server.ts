@@ -5,6 +5,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import * as v from 'valibot';
@@ -19,16 +20,22 @@ import { refusals } from '#gateway/docker/refusals';
 import { ClusterError, deferred, seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { DockerClients } from '#test/_support/docker';
+import { startTestGateway } from '#test/_support/gateway';
 import { poll } from '#test/_support/poll';
 
-async function serve(t: ExecutionContext, routes: Routes, limits = {}): Promise<DockerClients> {
+function apiOf(routes: Routes, limits = {}): DockerApi {
   const basics = { clock: systemClock(), log: silentLogger, metrics: silentMetrics };
-  const all = [routes, refusals];
-  const api = new DockerApi({ ...basics, random: seededRandom(1), routes: all, limits });
+  return new DockerApi({ ...basics, random: seededRandom(1), routes: [routes, refusals], limits });
+}
+
+const anyone = () => ({ connection: {} as Connection, key: 'test' });
+
+async function serve(t: ExecutionContext, routes: Routes, limits = {}): Promise<DockerClients> {
+  const api = apiOf(routes, limits);
   const folder = mkdtempSync(join(tmpdir(), 'tessera-docker-'));
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     t.teardown(() => void socket.destroy());
-    api.serve(socket, () => ({ connection: {} as Connection, key: 'test' }));
+    api.serve(socket, anyone);
   });
   t.teardown(() => {
     server.close();
@@ -169,6 +176,24 @@ test('a hijacked connection separates body and input, and answers after the inpu
     socket.end(whole.slice(cut));
     t.regex(await text(socket), /^HTTP\/1.1 101 UPGRADED\r\n.*raw-stream.*\r\n\r\ninputbye\r\n$/s);
   }
+});
+
+test('a connection to the gateway port is hijacked in the same way', async (t) => {
+  const api = apiOf(echo);
+  const unused = (): Promise<never> => Promise.reject(new Error('not used'));
+  const gateway = await startTestGateway(
+    { control: {} as never, authenticate: unused },
+    {
+      authenticateKey: unused,
+      answer: (request, to, _identify, head) => api.answer(request, to, anyone, head),
+    },
+  );
+  t.teardown(() => gateway.close());
+  const socket = connectTls({ host: '127.0.0.1', port: gateway.port, ca: gateway.ca });
+  socket.write(`${upgradeHead(12)}{"Tty":true}`);
+  await once(socket, 'readable');
+  socket.end('input');
+  t.regex(await text(socket), /^HTTP\/1.1 101 UPGRADED\r\n.*\r\n\r\ninputbye\r\n$/s);
 });
 
 test('dockerode reads the frames of a hijacked connection, with and without an upgrade', async (t) => {
