@@ -10,7 +10,7 @@ import type { DockerRequest, Routes } from '../http/route.ts';
 import { struct } from '../http/schema.ts';
 import { timeText } from '../http/times.ts';
 import { refuse } from '../specs/refuse.ts';
-import { isSame } from '../specs/merge.ts';
+import { isSame } from '../specs/is-same.ts';
 import { shownSpec } from '../specs/notes.ts';
 import { textMap } from '../specs/schema.ts';
 import type { DockerMount } from '../specs/schema.ts';
@@ -188,6 +188,7 @@ export const volumeRoutes: Routes = {
       more.ClusterVolumeSpec,
       'leave it out: a volume moves with its tasks',
     );
+    refuse('this Driver', !['', 'local'].includes(Driver), 'use local');
     const isLocal = Name !== '' && (await localVolumes(request)).has(Name);
     if (isLocal && isSame(DriverOpts, {}) && (await clusterVolume(request, Name)) === undefined)
       return json(volumeJson(Name, {}), 201);

@@ -5,7 +5,7 @@ import type { Service, ServiceCounts } from '#proto';
 import { metaJson, timeText } from '../http/times.ts';
 import { addressesWithPrefix } from '../objects/network-json.ts';
 import type { NetworksById } from '../objects/network-json.ts';
-import { isSame } from '../specs/merge.ts';
+import { isSame } from '../specs/is-same.ts';
 import { shownSpec } from '../specs/notes.ts';
 import type { DockerSpec } from '../specs/schema.ts';
 import { portToDocker } from '../specs/to-docker.ts';
@@ -78,7 +78,8 @@ export function serviceJson(service: Service, networks: NetworksById, counts?: S
     UpdateStatus: updateStatusJson(service),
     ServiceStatus: counts && {
       RunningTasks: counts.running,
-      DesiredTasks: counts.desired,
+      // For a replicated job, Docker gives the number that may run at once.
+      DesiredTasks: Spec.Mode?.ReplicatedJob?.MaxConcurrent ?? counts.desired,
       CompletedTasks: counts.completed,
     },
     JobStatus: jobStatus && {

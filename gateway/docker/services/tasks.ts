@@ -9,7 +9,7 @@ import type { DockerRequest, Routes } from '../http/route.ts';
 import { metaJson, timeText } from '../http/times.ts';
 import { attachmentJson, networksById } from '../objects/network-json.ts';
 import type { NetworksById } from '../objects/network-json.ts';
-import { isSame } from '../specs/merge.ts';
+import { isSame } from '../specs/is-same.ts';
 import { portToDocker, taskToDocker } from '../specs/to-docker.ts';
 import { findService } from './find-service.ts';
 
@@ -45,7 +45,8 @@ function taskJson(task: Task, networks: NetworksById) {
     Labels: {},
     Spec: taskToDocker(task.serviceName, task.spec, task.imageDigests),
     ServiceID: task.serviceId,
-    Slot: task.slot || undefined,
+    // Docker counts the slots of a job from 0, and its CLI waits for that one.
+    Slot: (task.jobRun > 0 ? Math.max(0, task.slot - 1) : task.slot) || undefined,
     NodeID: task.nodeId || undefined,
     Status: statusJson(task),
     DesiredState: stateText(task.desiredState),
@@ -55,7 +56,12 @@ function taskJson(task: Task, networks: NetworksById) {
 }
 
 /** Whether an update leaves the task alone. A change of only the placement or of ingress ports does. */
-function upToDateTest({ spec, specVersion, imageDigests }: Service): (task: Task) => boolean {
+function upToDateTest({
+  spec,
+  specVersion,
+  imageDigests,
+  jobStatus,
+}: Service): (task: Task) => boolean {
   const ports = (spec?.endpoint?.ports ?? []).filter(({ mode }) => mode === PublishMode.HOST);
   const bare = (task: TaskSpec | undefined): unknown => ({ ...task, placement: undefined });
   const known = new Map([[specVersion, true]]);
@@ -67,7 +73,7 @@ function upToDateTest({ spec, specVersion, imageDigests }: Service): (task: Task
         [bare(spec?.task), imageDigests, ports],
       );
     known.set(task.specVersion, isCurrent);
-    return isCurrent;
+    return isCurrent && task.jobRun === (jobStatus?.lastRun ?? 0);
   };
 }
 

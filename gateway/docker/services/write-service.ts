@@ -12,9 +12,10 @@ import { afterRemovals } from '../objects/after-removals.ts';
 import { registryAuthOf } from '../objects/distribution.ts';
 import { createMountedVolumes } from '../objects/volumes.ts';
 import { specFromDocker, withTaskNetworks } from '../specs/from-docker.ts';
-import { isSame, mergedSpec, withNewerFields } from '../specs/merge.ts';
+import { isSame } from '../specs/is-same.ts';
+import { mergedSpec, withNewerFields } from '../specs/merge.ts';
 import { familiarImage, networkIdOf, networkOfId } from '../specs/names.ts';
-import { withNotes } from '../specs/notes.ts';
+import { withNotes, withUpdatedNotes } from '../specs/notes.ts';
 import { serviceSpecSchema } from '../specs/schema.ts';
 import type { DockerMount, DockerSpec } from '../specs/schema.ts';
 import { findService } from './find-service.ts';
@@ -155,11 +156,12 @@ async function applySpec(request: DockerRequest, service: Service): Promise<read
   const whole = withNewerFields(request.version, read, { ...given, Name: given.Name || read.Name });
   const { written, warnings } = withAutoscaledMode(stored, read, withImageAsRead(read, whole));
   const merged = mergedSpec(stored, read, written);
-  const spec = withAuth(withNotes(merged, written), registryAuthOf(request));
+  const spec = withAuth(withUpdatedNotes(merged, read, written), registryAuthOf(request));
   const isImageChanged = imageOf(read) !== imageOf(written);
   // Changed tasks get the image that was loaded last, as in Docker.
   const wish =
-    isImageChanged || !isSame(merged.task, stored.task)
+    isImageChanged ||
+    !isSame({ ...merged.task, placement: undefined }, { ...stored.task, placement: undefined })
       ? await imageWish(request, imageOf(written), isImageChanged)
       : {};
   await createVolumes(request, spec, written, read);

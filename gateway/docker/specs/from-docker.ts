@@ -1,5 +1,4 @@
 /** Docker's ServiceSpec as Tessera's, with Docker's defaults. What cannot be honoured is refused by name. Pure. */
-import { isDeepStrictEqual } from 'node:util';
 import { DnsConfig, EndpointSpec, JobConfig, NetworkAttachmentConfig, Placement } from '#proto';
 import { PortConfig, ResourceRequirements, Resources, RestartPolicy } from '#proto';
 import { ServiceSpec, TaskSpec, UpdateConfig } from '#proto';
@@ -9,6 +8,7 @@ import { containerFromDocker, unlessZero } from './container-from-docker.ts';
 import * as names from './names.ts';
 import { msOf } from './names.ts';
 import { refuse, unsupportedField } from './refuse.ts';
+import { isSame } from './is-same.ts';
 import type { DockerPort, DockerSpec, DockerTask, DockerUpdate } from './schema.ts';
 
 /** From lines of /etc/hosts. */
@@ -149,8 +149,11 @@ const portOf = (given: DockerPort): PortConfig =>
 export function withTaskNetworks({ Networks = [], ...spec }: DockerSpec): DockerSpec {
   if (Networks.length === 0) return spec;
   const { Networks: own = [] } = spec.TaskTemplate ?? {};
-  if (own.length > 0 && !isDeepStrictEqual(own, Networks))
-    throw unsupportedField('Networks beside TaskTemplate.Networks', 'use only TaskTemplate.Networks');
+  if (own.length > 0 && !isSame(own, Networks))
+    throw unsupportedField(
+      'Networks beside TaskTemplate.Networks',
+      'use only TaskTemplate.Networks',
+    );
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } };
 }
 

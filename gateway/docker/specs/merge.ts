@@ -3,18 +3,14 @@
  * and only their difference is applied. So whatever Docker cannot express stays, and a field that the client did not touch
  * keeps its stored form and replaces no task. Pure.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { DnsConfig, EndpointSpec, HealthCheck, Placement, ResourceRequirements } from '#proto';
 import { Resources, RestartPolicy, SecurityOptions, TaskSpec, mainContainer } from '#proto';
 import type { ContainerSpec, ServiceSpec } from '#proto';
 import { specFromDocker, updateFromDocker } from './from-docker.ts';
+import { isSame } from './is-same.ts';
 import type { DockerSpec } from './schema.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** A field that is undefined equals a missing one. */
-const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value ?? null));
-export const isSame = (a: unknown, b: unknown): boolean => isDeepStrictEqual(plain(a), plain(b));
 
 const usualUpdate = updateFromDocker({ Parallelism: 1 });
 

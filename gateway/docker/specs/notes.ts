@@ -3,11 +3,11 @@
  * two), and Tessera's spec has one. The notes in a spec record the difference. A note applies only while its field
  * translates as it did, so it never hides a change that was made with `tsctl`. Pure.
  */
-import { isDeepStrictEqual } from 'node:util';
 import type { ImageDigest, ServiceSpec } from '#proto';
 import { parseWith } from '../http/schema.ts';
 import { specFromDocker } from './from-docker.ts';
 import { serviceSpecSchema } from './schema.ts';
+import { isSame } from './is-same.ts';
 import type { DockerSpec } from './schema.ts';
 import { specToDocker } from './to-docker.ts';
 
@@ -57,7 +57,7 @@ function* differences(
       }
     } else if (isObject(value) && !maps.has(name))
       yield* differences(own, value, other as Fields | undefined);
-    else if (!isDeepStrictEqual(value, other))
+    else if (!isSame(value, other))
       yield [own, JSON.stringify(other === undefined ? [value] : [value, other])];
   }
 }
@@ -69,10 +69,20 @@ export function withNotes(spec: ServiceSpec, written: DockerSpec): ServiceSpec {
   return { ...spec, dockerNotes: notes.length === 0 ? undefined : { fields } };
 }
 
+/** Notes that the client has not changed stay as they are, since an operator may change nothing but the replicas. */
+export function withUpdatedNotes(
+  spec: ServiceSpec,
+  read: DockerSpec,
+  written: DockerSpec,
+): ServiceSpec {
+  const next = withNotes(spec, written);
+  return isSame(next.dockerNotes, withNotes(spec, read).dockerNotes) ? spec : next;
+}
+
 /** `value` with the note applied at the end of `steps`; the same if the note does not apply. */
 function noted(value: unknown, steps: readonly string[], note: readonly unknown[]): unknown {
   const [step, ...rest] = steps;
-  if (step === undefined) return isDeepStrictEqual(value, note[1]) ? note[0] : value;
+  if (step === undefined) return isSame(value, note[1]) ? note[0] : value;
   if (step.startsWith('['))
     return Array.isArray(value)
       ? (value as Fields[]).map((one, at) =>
@@ -104,7 +114,7 @@ export function shownSpec(spec: ServiceSpec, digests: readonly ImageDigest[]): D
       shown = noted(shown, path.match(/\[.*\]|\w+/gs) ?? [], JSON.parse(text) as unknown[]);
     if (notes.every(([path, text]) => usualNotes.get(path) === text)) return shown as DockerSpec;
     const checked = parseWith(serviceSpecSchema, shown);
-    return isDeepStrictEqual(meaningOf(checked), meaningOf(plain)) ? checked : plain;
+    return isSame(meaningOf(checked), meaningOf(plain)) ? checked : plain;
   } catch {
     return plain;
   }

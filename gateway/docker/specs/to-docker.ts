@@ -224,12 +224,12 @@ export function withDefaults(spec: DockerSpec): DockerSpec {
   const { ContainerSpec: container = {}, RestartPolicy: restart = {} } = task;
   const isJob = (mode.ReplicatedJob ?? mode.GlobalJob) !== undefined;
   const update = (given: DockerUpdate = {}): DockerUpdate => ({
-    Parallelism: 1,
-    FailureAction: 'pause',
-    MaxFailureRatio: 0,
-    Order: 'stop-first',
-    ...given,
+    Parallelism: given.Parallelism ?? 1,
+    Delay: given.Delay,
+    FailureAction: given.FailureAction ?? 'pause',
     Monitor: given.Monitor ?? nanosecondsOf(names.monitorMs),
+    MaxFailureRatio: given.MaxFailureRatio ?? 0,
+    Order: given.Order ?? 'stop-first',
   });
   return {
     ...spec,
@@ -242,10 +242,10 @@ export function withDefaults(spec: DockerSpec): DockerSpec {
       },
       Resources: task.Resources ?? {},
       RestartPolicy: {
-        Condition: 'any',
-        MaxAttempts: 0,
-        ...restart,
+        Condition: restart.Condition ?? 'any',
         Delay: restart.Delay ?? nanosecondsOf(names.restartDelayMs),
+        MaxAttempts: restart.MaxAttempts ?? 0,
+        Window: restart.Window,
       },
       Placement: task.Placement ?? {},
     },

@@ -98,6 +98,18 @@ test('the most recently loaded image is used without querying a registry', async
   t.is(own.asked.length, 0);
 });
 
+test('ResolveImage finds a loaded image, and asks the registry unless it is told not to', async (t) => {
+  const own = await make();
+  own.registry.set('web:1', digest(9));
+  holds(own, 'n1', 'app:1', digest(1), 100);
+  const resolve = (image: string, isLoadedOnly: boolean) =>
+    own.clock.resolve(own.control.resolveImage({ image, isLoadedOnly }, call), 10_000);
+  t.like(await resolve('app:1', true), { digest: { digest: digest(1), isLoaded: true } });
+  await t.throwsAsync(resolve('web:1', true), { code: 'NOT_FOUND' });
+  t.is(own.asked.length, 0);
+  t.like(await resolve('web:1', false), { digest: { digest: digest(9), isLoaded: false } });
+});
+
 test('if the registry does not respond, the digest pulled by nodes is used', async (t) => {
   const own = await make();
   holds(own, 'n2', 'app:1', digest(3));
