@@ -84,7 +84,7 @@ export async function runTutorial(
 
   const drained = workers[0].name;
   await step(`node update --availability drain ${drained}`, new RegExp(`^${drained}\n`));
-  const moved = new RegExp(`^(?!.*${drained})${running(3).source}`, 's');
+  const moved = new RegExp(`^(?!.*${drained}).*${running(3).source}`, 's');
   await until('service ps --filter desired-state=running hello', moved);
   await step(`node update --availability active ${drained}`, new RegExp(`^${drained}\n`));
   await step('service rm hello', /^hello\n$/);
