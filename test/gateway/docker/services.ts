@@ -34,7 +34,7 @@ async function cluster(t: ExecutionContext, cli: CliVersion = '20.10') {
     /** It changes exactly when tasks have to be replaced. */
     specVersion: async (name: string) =>
       /"specVersion": (\d+)/.exec(await lab.tsctl(['service', 'inspect', name]))?.[1] ?? t.fail(),
-    file(name: string, content: unknown): string {
+    file: (name: string, content: unknown): string => {
       const path = join(lab.daemon('host1').directory, name);
       writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content));
       return path;
