@@ -430,6 +430,14 @@ const chartCommands: readonly LeafCommand[] = [
   leaf('pull', 'Pull a chart from a registry', () => import('./commands/chart/pull.ts')),
 ];
 
+const importCommands: readonly LeafCommand[] = [
+  leaf(
+    'swarm',
+    'Write the stacks of a Docker Swarm as Compose files',
+    () => import('./commands/import/swarm.ts'),
+  ),
+];
+
 /** The sections of `tsctl --help`. */
 export const commandSections: Readonly<Record<string, readonly CommandNode[]>> = {
   'Common Commands:': [
@@ -497,6 +505,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     { name: 'config', summary: 'Manage configs', commands: fileCommands('config') },
     { name: 'context', summary: 'Manage contexts', commands: contextCommands },
     { name: 'image', summary: 'Manage images on nodes', commands: imageCommands },
+    { name: 'import', summary: 'Import from other orchestrators', commands: importCommands },
     { name: 'lab', summary: 'Manage test clusters on this machine', commands: labCommands },
     { name: 'log-drain', summary: 'Manage the shipping of logs', commands: logDrainCommands },
     { name: 'network', summary: 'Manage networks', commands: networkCommands },

@@ -50,9 +50,11 @@ const fixedOptions = [
   'RemoteCommand=none',
 ];
 
+/** `remote`: the command to run on the host. Its words reach a shell unquoted. */
 export function sshArguments(
   { user, host, port, socket }: SshAddress,
   mayPrompt: boolean,
+  remote: readonly string[] = ['tsctl', 'dial-stdio', ...(socket === undefined ? [] : [socket])],
 ): readonly string[] {
   const options = mayPrompt ? fixedOptions : [...fixedOptions, 'BatchMode=yes'];
   return [
@@ -60,8 +62,7 @@ export function sshArguments(
     ...options.flatMap((option) => ['-o', option]),
     ...(user === undefined ? [] : ['-l', user]),
     ...(port === undefined ? [] : ['-p', port]),
-    ...['--', host, 'tsctl', 'dial-stdio'],
-    ...(socket === undefined ? [] : [socket]),
+    ...['--', host, ...remote],
   ];
 }
 
