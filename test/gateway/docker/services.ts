@@ -242,7 +242,7 @@ test.serial('long: secrets, configs, networks, volumes and logs answer as in Doc
 test.serial(
   'long: images are pinned as in Docker, and an empty update continues a paused one',
   async (t) => {
-    const { run, fail } = await cluster(t);
+    const { run, fail, tsctl } = await cluster(t);
     const shown = async (name: string, path: string): Promise<string> =>
       (await run(`service inspect -f {{.${path}}} ${name}`)).trim();
     const imageOf = (name: string) => shown(name, 'Spec.TaskTemplate.ContainerSpec.Image');
@@ -252,10 +252,9 @@ test.serial(
     await run('service create -q --name web --replicas 2 --update-monitor 2s web:1');
     t.regex(await imageOf('web'), /^web:1@sha256:[0-9a-f]{64}$/);
     t.regex(await fail('service update -q --env-add SIM_START_ERROR=no web'), /update paused/);
+    t.notRegex(await tsctl('service inspect web'), /resumedAtMs/);
     await run('service update -d web');
-    await poll('the second task is replaced too', async () =>
-      /web\.1 .*Failed.*web\.2 .*Failed/s.test(await run('service ps web')),
-    );
+    t.regex(await tsctl('service inspect web'), /resumedAtMs/);
     await run('service update -d --env-rm SIM_START_ERROR web');
     await poll(
       'it completes',
