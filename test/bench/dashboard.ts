@@ -74,7 +74,8 @@ async function fill(leader: DaemonProcess, root: Connection, fleet: Fleet): Prom
 }
 
 /** In the page: resolves after the first frame that has this text, to the time since the navigation and the time of day. */
-const untilShown = (text: string): string => `new Promise((resolve) => {
+const untilShown = (text: string): string => `new Promise((resolve, reject) => {
+  setTimeout(() => reject(new Error(${JSON.stringify(`the page does not show ${text}`)})), 60000);
   const look = () => document.querySelector('main')?.textContent.includes(${JSON.stringify(text)})
     ? setTimeout(() => resolve([performance.now(), Date.now()]))
     : requestAnimationFrame(look);
