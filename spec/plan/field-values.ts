@@ -10,6 +10,7 @@ const parsed = (json: string): unknown => (json === '' ? undefined : JSON.parse(
 /** The API puts units in field names; for display they move to the value. */
 function scalarText(path: string, value: unknown): string {
   if (typeof value === 'number') {
+    if (value > 0 && (path === 'mode' || path === 'tmpfsMode')) return `0${value.toString(8)}`;
     if (path.endsWith('Ms')) return shortDuration(value);
     if (path === 'autoscale.memory.amount') return humanMemory(value);
     if (path === 'autoscale.cpu.amount') return scalarText('cpuNano', value);

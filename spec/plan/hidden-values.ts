@@ -1,5 +1,6 @@
 /** Keeps the values of env files out of a plan, which often ends up in the log of a CI job. */
 import type { ChangePlan, PlannedField } from '#proto';
+import { isEnvPath, variablesIn } from './variables.ts';
 
 /** A value this short, such as `1`, counts only as a word of its own. */
 const wordLengthMax = 3;
@@ -13,11 +14,6 @@ const textsIn = (value: unknown): readonly string[] =>
     : typeof value === 'string'
       ? [value]
       : [];
-
-const variablesIn = (json: string): ReadonlyMap<string, string> =>
-  new Map(
-    textsIn(parsed(json)).map((one) => [one.replace(/=[^]*/, ''), one.replace(/^[^=]*=?/, '')]),
-  );
 
 type IsPrivate = (text: string) => boolean;
 
@@ -40,14 +36,19 @@ function withoutVariables(field: PlannedField, isPrivate: IsPrivate): PlannedFie
 
 function withoutValues(field: PlannedField, isPrivate: IsPrivate): PlannedField {
   const { path, before, after } = field;
-  if (/^(?:\w*[cC]ontainers\.[^.]+\.)?env$/.test(path)) return withoutVariables(field, isPrivate);
+  if (isEnvPath(path)) return withoutVariables(field, isPrivate);
   // Lists of services show their images anyway, and a plan without them would say little.
   if (/(?:^|\.)image$/.test(path)) return field;
   if (![before, after].flatMap((json) => textsIn(parsed(json))).some(isPrivate)) return field;
   return { ...field, before: before && '"(hidden)"', after: after && '"(hidden)"' };
 }
 
-export function withHiddenValues(plan: ChangePlan, values: ReadonlySet<string>): ChangePlan {
+/** `keepsVariables`: the caller hides the values of all variables itself. */
+export function withHiddenValues(
+  plan: ChangePlan,
+  values: ReadonlySet<string>,
+  { keepsVariables = false } = {},
+): ChangePlan {
   if (values.size === 0) return plan;
   // Braces are escaped in variables, and a command is split into words.
   const parts = [...values].flatMap((value) => [value, value.replaceAll('{{', '{{"{{"}}')]);
@@ -60,7 +61,9 @@ export function withHiddenValues(plan: ChangePlan, values: ReadonlySet<string>):
     );
   const objects = plan.objects.map((object) => ({
     ...object,
-    fields: object.fields.map((field) => withoutValues(field, isPrivate)),
+    fields: object.fields.map((field) =>
+      keepsVariables && isEnvPath(field.path) ? field : withoutValues(field, isPrivate),
+    ),
   }));
   return { ...plan, objects };
 }

@@ -70,6 +70,11 @@ function isFailing({ request }: PlannedChange, { waits, notes }: ChangePlan): bo
   return isWhole && (waits.length > 0 || notes.some((note) => note.includes('rolled back')));
 }
 
+/** Whether it is a rollback that names no revision. */
+const isUndo = ({ request }: PlannedChange): boolean =>
+  (request?.kind === 'rollbackStack' && request.rollbackStack.toRevision === 0) ||
+  (request?.kind === 'updateService' && request.updateService.rollback);
+
 /** Pins the change to the current version of the service or stack, so that it is rejected if that version changes. */
 function pinnedToCurrentVersion(
   { store }: ControlOptions,
@@ -160,7 +165,7 @@ export function planHandlers(
         // The change is based on an earlier revision.
         throw hasCode(error, 'STALE_VERSION') ? outdated([withoutAdvice(error)]) : error;
       });
-      const differences = planDifferences(old ?? ChangePlan.create(), made);
+      const differences = planDifferences(old ?? ChangePlan.create(), made, isUndo(change));
       if (differences.length > 0) throw outdated(differences);
       const answer = await make(options, resolve, change, context);
       return ApplyPlanResponse.create({ plan: made, answer });

@@ -1,10 +1,46 @@
 /** Describes what has changed since a plan was made. Only changes that result in a different plan count. */
 import { StackChangeKind } from '#proto';
 import type { ChangePlan, PlannedField, PlannedObject, PlannedTask } from '#proto';
+import { isEnvPath, variablesIn } from '#spec/plan/variables';
 
 const nameOf = ({ type, name }: PlannedObject): string => `${type} ${name}`;
 
 const valueOf = (json: string): string => (json === '' ? 'unset' : json);
+
+/** Any other text, such as a command, may contain a password, which the client hides when it shows the plan. */
+const mayShow = (path: string, ...values: readonly string[]): boolean =>
+  /(?:^|\.)image$/.test(path) || values.every((json) => !json.includes('"'));
+
+/** As in " (DB_PASSWORD, LEVEL)": the variables that differ. Empty for other fields. */
+function namesOf(path: string, a: string, b: string): string {
+  if (!isEnvPath(path)) return '';
+  const [old, next] = [variablesIn(a), variablesIn(b)];
+  const names = [...new Set([...old.keys(), ...next.keys()])].filter(
+    (name) => old.get(name) !== next.get(name),
+  );
+  return names.length === 0 ? '' : ` (${names.join(', ')})`;
+}
+
+/** `old`: the field in the earlier plan, if that had it. */
+function fieldDifference(
+  name: string,
+  old: PlannedField | undefined,
+  { path, before, after }: PlannedField,
+): readonly string[] {
+  const field = `${path} of ${name}`;
+  if (old === undefined)
+    return mayShow(path, before)
+      ? [`${field} is ${valueOf(before)} now`]
+      : [`${field} has changed${namesOf(path, after, before)}`];
+  if (old.before !== before)
+    return mayShow(path, old.before, before)
+      ? [`${field} has changed from ${valueOf(old.before)} to ${valueOf(before)}`]
+      : [`${field} has changed${namesOf(path, old.before, before)}`];
+  if (old.after === after) return [];
+  return mayShow(path, old.after, after)
+    ? [`${field} would become ${valueOf(after)}, not ${valueOf(old.after)}`]
+    : [`${field} would get another value${namesOf(path, old.after, after)}`];
+}
 
 function fieldDifferences(
   name: string,
@@ -15,20 +51,12 @@ function fieldDifferences(
   const differences = now.flatMap((field) => {
     const before = known.get(field.path);
     known.delete(field.path);
-    if (before === undefined) return [`${field.path} of ${name} is ${valueOf(field.before)} now`];
-    if (before.before !== field.before)
-      return [
-        `${field.path} of ${name} has changed from ${valueOf(before.before)} to ${valueOf(field.before)}`,
-      ];
-    if (before.after !== field.after)
-      return [
-        `${field.path} of ${name} would become ${valueOf(field.after)}, not ${valueOf(before.after)}`,
-      ];
-    return [];
+    return fieldDifference(name, before, field);
   });
   // Fields that the plan would have changed, but that already have the planned value.
   const done = [...known.values()].map(
-    ({ path, after }) => `${path} of ${name} is already ${valueOf(after)}`,
+    ({ path, after }) =>
+      `${path} of ${name} is already ${mayShow(path, after) ? valueOf(after) : 'as planned'}`,
   );
   return [...differences, ...done];
 }
@@ -67,8 +95,16 @@ function taskDifferences(old: ChangePlan, now: ChangePlan): readonly string[] {
   return [...differences, ...[...known.keys()].map((name) => `${name} would no longer change`)];
 }
 
-/** One line per difference; empty if the plans are equivalent. It is not known why a task's node differs. */
-export function planDifferences(old: ChangePlan, now: ChangePlan): readonly string[] {
+/**
+ * One line per difference; empty if the plans are equivalent. It is not known why a task's node differs. `isUndo`: the
+ * change restores whatever came before the last one, so the plans may differ in their goal, and say nothing of the present.
+ */
+export function planDifferences(
+  old: ChangePlan,
+  now: ChangePlan,
+  isUndo = false,
+): readonly string[] {
   const objects = objectDifferences(old, now);
+  if (isUndo && objects.length > 0) return ['the rollback would now make different changes'];
   return objects.length > 0 ? objects : taskDifferences(old, now);
 }

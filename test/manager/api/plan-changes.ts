@@ -1,6 +1,8 @@
 import test from 'ava';
 import { Availability, NodeSpec, RegistryAuth, ServiceSpec, StackChangeKind } from '#proto';
-import type { ApplyPlanResponse, ChangePlan, ContainerSpec, PlanChangesResponse } from '#proto';
+import { ChangePlan, PlannedObject } from '#proto';
+import type { ApplyPlanResponse, ContainerSpec, PlanChangesResponse } from '#proto';
+import { planDifferences } from '../../../manager/insight/plan/index.ts';
 import { aCall, aSpec, refusal } from '#test/_support/control';
 import {
   answered,
@@ -128,6 +130,31 @@ test('a saved plan is applied, and the credentials in it are encrypted', async (
   t.is(planned(answer.plan as ChangePlan).length, 3);
   const [container] = serviceNamed(own, 'web').spec?.task?.containers ?? [];
   t.deepEqual([container?.image, container?.registryAuth], ['registry/web:2', auth]);
+});
+
+test('the rejection of a saved plan names variables, but not their values or commands', async (t) => {
+  const own = await webWorld();
+  const withPassword = (word: string) =>
+    withContainer({ env: ['A=1', `PASS=${word}`], args: [word] });
+  const change = (word: string) =>
+    own.world.changeService(serviceNamed(own, 'web').id, (service) => ({
+      ...service,
+      spec: withPassword(word)(service.spec ?? ServiceSpec.create()),
+    }));
+  await change('hunter1');
+  const sealed = await kept(own, withPassword('hunter2'));
+  await change('hunter3');
+  const answer = refusal(own.control.applyPlan({ sealed }, aCall()));
+  await own.world.clock.advance(5_000);
+  t.regex(await answer, /env of service web has changed \(PASS\)/);
+  t.notRegex(await answer, /hunter/);
+});
+
+test('a rollback whose goal has moved does not claim that its plan is already met', (t) => {
+  const objects = [PlannedObject.create({ kind: UPDATED, type: 'service', name: 'db' })];
+  t.deepEqual(planDifferences(ChangePlan.create({ objects }), ChangePlan.create(), true), [
+    'the rollback would now make different changes',
+  ]);
 });
 
 test('a saved plan is rejected with the reason if the result would differ', async (t) => {
