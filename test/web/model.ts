@@ -7,17 +7,19 @@ import { GetUsageHistoryResponse, Meta, Node, NodeDescription, NodeSpec } from '
 import { NodeState, NodeStatus, NodeSummary, Resources, Service, ServiceSpec } from '#proto';
 import { ServiceSummary, Stack, StackState, StackStatus, Task, TaskState } from '#proto';
 import { TaskStatus, UpdateState, UpdateStatus, UsageSeries } from '#proto';
+import { AutoscaleSpec, DependencyStatus, ReplicatedJobMode } from '#proto';
 import { stackLabel } from '#spec/stack-label';
 import { nodeRows, serviceRows, stackRows } from '../../web/model/cluster.ts';
+import { fieldOf, rangedSpec, scaledSpec, withAvailability } from '../../web/model/edits.ts';
 import { memoryText, relativeText, splitCommands, tsctl } from '../../web/model/format.ts';
 import { matchPath, paths } from '../../web/model/paths.ts';
 import { problemsOf } from '../../web/model/problems.ts';
 import { matches, sortedBy } from '../../web/model/rows.ts';
 import { search } from '../../web/model/search.ts';
-import { slotsOf } from '../../web/model/slots.ts';
+import { slotCountText, slotsOf, whyNoSlots } from '../../web/model/slots.ts';
 import { layOut } from '../../web/model/stack-map.ts';
-import { nodeState, serviceState } from '../../web/model/states.ts';
-import { latestUse, loadsOf } from '../../web/model/usage.ts';
+import { deploymentPhase, nodeState, serviceState } from '../../web/model/states.ts';
+import { latestUse, loadsOf, loneSamples } from '../../web/model/usage.ts';
 
 const service = (name: string, fields: Partial<Service> = {}): Service =>
   Service.create({
@@ -292,4 +294,52 @@ test('amounts, times and the commands in messages', (t) => {
     { text: "it's 'web': see ", isCommand: false },
     { text: 'tsctl why web', isCommand: true },
   ]);
+});
+
+const replicated = (replicas: number): ServiceSpec =>
+  ServiceSpec.create({ name: 'web', mode: { kind: 'replicated', replicated: { replicas } } });
+
+test('a dialog does not undo a change that was made while it was open', (t) => {
+  t.deepEqual(fieldOf(3, { base: 3, value: 4 }), { value: 4, isReset: false });
+  t.deepEqual(fieldOf(6, { base: 3, value: 4 }), { value: 6, isReset: true });
+  const spec = replicated(6);
+  t.throws(() => scaledSpec(spec, service('web', { spec }), 3, 4), { message: /6 replicas now/ });
+  t.deepEqual(scaledSpec(spec, service('web', { spec }), 6, 4), replicated(4));
+
+  const shown = AutoscaleSpec.create({ min: 1, max: 4 });
+  const raised = { ...spec, autoscale: { ...shown, max: 9 } };
+  t.like(rangedSpec(raised, shown, { min: '2', max: '4' }).autoscale, { min: 2, max: 9 });
+  t.throws(() => rangedSpec(raised, shown, { min: '1', max: '5' }), { message: /1 and 9 now/ });
+  t.throws(() => rangedSpec(spec, shown, { min: '2', max: '4' }), { message: /no longer/ });
+
+  const { ACTIVE, PAUSE, DRAIN } = Availability;
+  const drained = NodeSpec.create({ availability: DRAIN, drainIgnoresBudgets: true });
+  t.throws(() => withAvailability(drained, ACTIVE, PAUSE, false), { message: /drained/ });
+  t.is(withAvailability(drained, ACTIVE, DRAIN, false), undefined);
+  t.like(withAvailability(drained, DRAIN, ACTIVE, false), { availability: ACTIVE });
+});
+
+test('only the deployment that is in progress is said to roll out or back', (t) => {
+  const stack = (state: StackState, revision: number): Stack =>
+    Stack.create({ revision, status: StackStatus.create({ state, failedRevision: 3 }) });
+  t.is(deploymentPhase(stack(StackState.DEPLOYING, 3), 3), 'deploying');
+  t.is(deploymentPhase(stack(StackState.ROLLING_BACK, 4), 3), 'rolling-back');
+  t.is(deploymentPhase(stack(StackState.ROLLED_BACK, 4), 3), undefined);
+  t.is(deploymentPhase(stack(StackState.DEPLOYING, 5), 3), undefined);
+});
+
+test('a service without slots says why', (t) => {
+  const dependencyStatus = DependencyStatus.create({ waitingFor: ['db'] });
+  t.regex(whyNoSlots(service('web', { spec: replicated(2), dependencyStatus })), /waits for db/);
+  t.is(whyNoSlots(service('web', { spec: replicated(0) })), 'It is scaled to 0.');
+  const mode = { kind: 'replicatedJob', replicatedJob: ReplicatedJobMode.create() } as const;
+  const job = service('job', { spec: ServiceSpec.create({ mode }) });
+  t.deepEqual(
+    [slotCountText(job, undefined), whyNoSlots(job)],
+    ['no run yet', 'The job has not run yet.'],
+  );
+});
+
+test('a sample without neighbours gets a point', (t) => {
+  t.deepEqual(loneSamples([0, null, 1, 2, null, 3, null, 4]), [0, 5, 7]);
 });

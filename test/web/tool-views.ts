@@ -1,5 +1,7 @@
 /** Deployments, logs, alerts, users and tokens in a browser, judged by what `tsctl` shows and the tasks have printed. */
-import { readFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import test from 'ava';
 import type { Locator } from 'playwright-core';
 import { serveDashboard } from '#cli/dashboard/local-server-io';
@@ -92,6 +94,84 @@ test.serial(
   },
 );
 
+const vaultFile = `services:
+  db:
+    image: db:\${TAG:-1}
+    environment: {DBPASS: "\${DBPASS}"}
+    volumes: ["./key:/key:ro", "./site:/site"]
+    deploy: {update_config: {monitor: 1ms}}
+`;
+
+test.serial(
+  'a redeployment keeps a private file private, and warns of what it loses',
+  async (t) => {
+    const { page } = tab;
+    const folder = mkdtempSync(join(tmpdir(), 'tessera-views-'));
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    mkdirSync(join(folder, 'site/uploads'), { recursive: true });
+    const files = { 'compose.yaml': vaultFile, '.env': 'DBPASS=hunter2', key: 'k', 'site/a': 'a' };
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(folder, name), text, { mode: name === 'key' ? 0o600 : 0o644 });
+    await tsctl(`stack deploy -c ${folder}/compose.yaml vault`);
+
+    await tab.visit('/deploy?stack=vault');
+    await page.getByLabel('Compose file').focus();
+    await page.keyboard.insertText(vaultFile);
+    await see('its files stay');
+    const need = (name: string): Locator => page.getByRole('listitem', { name, exact: true });
+    await need('key').locator('input').first().setInputFiles(join(folder, 'key'));
+    const [chooser] = await Promise.all([
+      page.waitForEvent('filechooser'),
+      press('Folder', need('site')),
+    ]);
+    await chooser.setFiles(join(folder, 'site'));
+    await see('Valid, 1 service');
+    await press('Show the plan');
+    await see('Permissions and empty folders may be lost: /site in vault_db');
+    await see('Not set, and so empty: DBPASS');
+    t.notRegex((await page.locator('main').textContent()) ?? '', /hunter2|mode=/);
+    await tab.audit();
+    await press('Show values');
+    await see('DBPASS=hunter2');
+    await press('Apply this plan');
+    await see('Revision 2 is deployed');
+    t.regex(await tsctl('service inspect vault_db'), /"target": "\/key",[^}]*"mode": 256/);
+
+    await tab.visit('/stacks/vault/revisions');
+    await press('Compare with 1');
+    await dialog().locator('ins', { hasText: 'DBPASS=(empty)' }).waitFor();
+    t.notRegex((await dialog().textContent()) ?? '', /hunter2/);
+    await tab.audit();
+  },
+);
+
+test.serial('after a failed deployment, the page counts the tasks that run', async (t) => {
+  const { page } = tab;
+  for (const host of ['host1', 'host2']) {
+    const { runtime } = lab.daemon(host);
+    if (runtime === undefined) continue;
+    const usual = runtime.behaviourOf;
+    runtime.behaviourOf = (container) =>
+      container.image.includes(':broken') ? { exitAfterMs: 100, exitCode: 1 } : usual(container);
+  }
+  await tab.visit('/deploy?stack=blog');
+  await page.getByLabel('Compose file').focus();
+  await page.keyboard.insertText(
+    'services: {web: {image: "web:$TAG", deploy: {replicas: 3, update_config: {monitor: 2s}}}}',
+  );
+  const deploy = async (tag: string, outcome: string): Promise<void> => {
+    await page.getByLabel('Variables').fill(`TAG=${tag}`);
+    await press('Show the plan');
+    await press('Apply this plan');
+    await see(outcome);
+  };
+  await deploy('1', 'Revision 1 is deployed');
+  await page.getByRole('link', { name: 'Edit the file' }).click();
+  await deploy('broken', 'Revision 2 failed, and was rolled back');
+  await page.getByRole('cell', { name: '3/3' }).waitFor();
+  t.regex(await tsctl('stack services blog'), /3\/3 +web:1/);
+});
+
 test.serial(
   'logs follow until the reader scrolls up, and draw only what is in sight',
   async (t) => {
@@ -161,6 +241,10 @@ test.serial(
     t.regex(await tsctl('user ls'), /carol +deployer +shop, team-\*/);
     await press('Change role');
     await dialog().getByLabel('admin').check();
+    await tsctl('user update carol --role viewer');
+    await see('Somebody has changed the role');
+    t.true(await dialog().getByLabel('viewer').isChecked());
+    await dialog().getByLabel('admin').check();
     await confirm();
     await page.getByRole('cell', { name: 'admin' }).waitFor();
     t.regex(await tsctl('user ls'), /carol +admin +\(all\)/);
@@ -183,6 +267,7 @@ test.serial(
     await see('RemoveUser');
     t.deepEqual(await page.locator('tbody code').allInnerTexts(), [
       'RemoveUser',
+      'UpdateUser',
       'UpdateUser',
       'CreateUser',
     ]);

@@ -5,9 +5,12 @@ import fc from 'fast-check';
 import { CertificateState, CertificateStatus, Grant, ListEventsResponse, LogChunk } from '#proto';
 import { Node, NodeState, NodeStatus, RecordedEvent, Role, RouteStatus, Volume } from '#proto';
 import { VolumeBackup, VolumeBackupPolicy, VolumeSpec, compileLogFilter } from '#proto';
-import type { LocalFile } from '#spec/compose/local-file';
+import { ChangePlan, PlannedField, PlannedObject, StackChangeKind, StackSpec } from '#proto';
+import type { LocalFile, RegularFile } from '#spec/compose/local-file';
+import { fieldValues } from '#spec/plan/field-values';
 import { eventDetails, withNewer } from '../../web/model/activity.ts';
 import { colouredSpans, plainText, withMatches } from '../../web/model/ansi.ts';
+import { cautionsOf } from '../../web/model/cautions.ts';
 import { convertDraft } from '../../web/model/draft.ts';
 import type { Draft } from '../../web/model/draft.ts';
 import { formOf, grantFlags, grantsIn } from '../../web/model/grant-form.ts';
@@ -16,6 +19,9 @@ import { volumeState, volumeUsers } from '../../web/model/inventory.ts';
 import { logOptionsOf, logsCommand } from '../../web/model/log-query.ts';
 import { LogRing, charactersMax, downloadText, firstRows } from '../../web/model/log-ring.ts';
 import { lineAt, lineLengthMax, linesMax } from '../../web/model/log-ring.ts';
+import { withDeployedPermissions } from '../../web/model/permissions.ts';
+import { stackChanges } from '../../web/model/stack-changes.ts';
+import { withoutVariableValues } from '../../web/model/variables.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const coloursOf = (line: string): string[] =>
@@ -168,6 +174,74 @@ secrets: {key: {file: key.pem}}`;
   const { spec } = await convert(text, { files });
   t.deepEqual(spec?.secrets[0]?.data, bytes('key'));
   t.deepEqual(spec?.services[0]?.task?.containers[0]?.env, ['A=1']);
+});
+
+test('a draft lists all the files that it needs at once', async (t) => {
+  const text = `${web('env_file: web.env', 'volumes: ["./html:/html"]', 'secrets: [key]')}
+secrets: {key: {file: key.pem}}`;
+  const { needs } = await convert(text);
+  t.is(needs.map(({ path }) => path).join(), 'web.env,html,key.pem');
+});
+
+test('a mounted file keeps its deployed permissions, and a plan warns of those it cannot keep', async (t) => {
+  const key: RegularFile = { kind: 'file', data: bytes('k'), isExecutable: false };
+  const text = `${web('volumes: ["./key:/key:ro", "./site:/site"]', 'configs: [own]')}
+configs: {own: {content: x}}`;
+  const convertWith = async (file: LocalFile) => {
+    const site: LocalFile = { kind: 'folder', files: new Map([['a', key]]) };
+    const made = await convert(text, {
+      files: new Map([
+        ['key', file],
+        ['site', site],
+      ]),
+    });
+    return { ...made, spec: StackSpec.create(made.spec) };
+  };
+  const onDisk = await convertWith({ ...key, access: { mode: 0o600, uid: 7, gid: 8 } });
+  const { spec, guesses } = await convertWith(key);
+  t.notDeepEqual(spec, onDisk.spec);
+  const kept = withDeployedPermissions(spec, onDisk.spec.services, new Set(['shop_own']));
+  t.deepEqual(kept.spec, onDisk.spec);
+
+  const titles = (kind: StackChangeKind, own = guesses): string[] => {
+    const objects = own.map(({ type, name }) => PlannedObject.create({ kind, type, name }));
+    const plan = ChangePlan.create({ objects });
+    return cautionsOf(plan, { findings: [], guesses: own }).map(({ title }) => title);
+  };
+  t.deepEqual(titles(StackChangeKind.CREATED), [
+    'Copied without permissions: /site in shop_web, /key in shop_web',
+  ]);
+  t.deepEqual(titles(StackChangeKind.UPDATED, kept.guesses), [
+    'Permissions and empty folders may be lost: /site in shop_web',
+  ]);
+  t.deepEqual(cautionsOf(ChangePlan.create(), { findings: [], guesses }), []);
+  const modes = PlannedField.create({
+    path: 'configs',
+    before: '[{"mode":256}]',
+    after: '[{"mode":292}]',
+  });
+  t.like(fieldValues(modes), { before: ['mode=0400'], after: ['mode=0444'] });
+});
+
+test('changes hide the values of variables, and a variable that becomes empty stands out', async (t) => {
+  const text = web('environment: {A: "$A", B: "$B", C: same}');
+  const old = await convert(text, { variables: 'A=hunter2\nB=hunter3' });
+  const next = await convert(text, { variables: 'B=hunter4' });
+  const objects = stackChanges(StackSpec.create(old.spec), StackSpec.create(next.spec));
+  t.like(objects, [{ name: 'shop_web', fields: [{ path: 'env' }] }]);
+  t.like(objects[0]?.fields.map(withoutVariableValues).map(fieldValues), [
+    { before: ['A=(hidden)', 'B=(hidden)'], after: ['A=(empty)', 'B=(hidden, changed)'] },
+  ]);
+  t.deepEqual(
+    cautionsOf(ChangePlan.create({ objects }), next).map(({ title }) => title),
+    ['Not set, and so empty: A', 'Would lose its value: A of shop_web'],
+  );
+  const side = (value: string): string => JSON.stringify([{ name: 'side', env: [`A=${value}`] }]);
+  const inner = PlannedField.create({ path: 'containers', before: side('x'), after: side('y') });
+  t.like(withoutVariableValues(inner), {
+    before: side('(hidden)'),
+    after: side('(hidden, changed)'),
+  });
 });
 
 test('a volume shows a lost node, and a backup that fails or is overdue', (t) => {

@@ -54,6 +54,29 @@ test('services, stacks and nodes are found and changed with the commands that th
   await shows('service ls', /web +replicated +3\/3/);
   await see('3 of 3 running');
 
+  // The dialog follows a change that is made while it is open.
+  await act('Scale', 'tsctl service scale web=3', async () => {
+    await button('One more', dialog).click();
+    await see('1 task will start');
+    await tsctl('service scale --detach web=5');
+    await see('Somebody has scaled it to 5');
+    t.is(await dialog.getByLabel('Replicas').inputValue(), '5');
+    await dialog.getByLabel('Replicas').fill('3');
+    await see('2 tasks will stop');
+  });
+  await shows('service ls', /web +replicated +3\/3/);
+  await shows('service ps -q web', /^(?:\w+\n){3}$/);
+
+  await tsctl('service create --detach --name auto --autoscale min=1,max=4,cpu=0.5 auto:1');
+  await find('auto', 'auto');
+  await act('Scale', 'tsctl service update --autoscale min=2 auto', async () => {
+    await dialog.getByLabel('At least').fill('2');
+    await tsctl('service update --detach --autoscale max=9 auto');
+  });
+  await shows('service inspect auto', /"min": 2,\s+"max": 9/);
+  await tsctl('service rm auto');
+  await find('we', 'web');
+
   const before = await tsctl('service ps -q web');
   await act('Restart', 'tsctl service update --force web');
   await shows('service inspect web', /"state": "COMPLETED"/);
@@ -79,7 +102,7 @@ test('services, stacks and nodes are found and changed with the commands that th
     await dialog.locator('del', { hasText: 'web:2' }).waitFor();
     await tsctl('service update --image web:3 --update-canary 0 web');
     await dialog.locator('[type=submit]').click();
-    await dialog.getByRole('alert').waitFor();
+    await dialog.getByRole('alert').getByText('The plan above is a new one').waitFor();
     await dialog.locator('del', { hasText: 'web:3' }).waitFor();
     t.regex(await tsctl('service ls'), /web:3/);
   });

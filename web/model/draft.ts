@@ -5,13 +5,15 @@ import { readDeployedStack } from '#client/stack/deployed-stack';
 import { UsageError } from '#lib';
 import type { StackSpec } from '#proto';
 import { checkStack } from '#spec/compose/check-stack';
-import { boundPaths, convertProject } from '#spec/compose/convert/stack-spec';
+import { boundPaths, convertProject, neededPaths } from '#spec/compose/convert/stack-spec';
 import { readProject } from '#spec/compose/index';
 import type { ReadProject } from '#spec/compose/index';
 import type { LocalFile } from '#spec/compose/local-file';
 import { hasRouters } from '#spec/compose/traefik/labels';
 import { withUsedObjects } from '#spec/compose/used-objects';
 import { relative } from '#spec/paths';
+import { withDeployedPermissions } from './permissions.ts';
+import type { Guess } from './permissions.ts';
 
 export interface Draft {
   /** Of the stack; empty = as the file says. */
@@ -46,6 +48,7 @@ export interface Conversion {
   readonly needs: readonly Need[];
   /** Values that a plan must not show. */
   readonly hidden: ReadonlySet<string>;
+  readonly guesses: readonly Guess[];
 }
 
 const unnamed = 'unnamed-stack';
@@ -93,6 +96,7 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
     spec: StackSpec | undefined,
     errors: string[],
     hidden: Iterable<string> = [],
+    guesses: readonly Guess[] = [],
   ) => ({
     spec,
     findings: [
@@ -101,6 +105,7 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
     ],
     needs: [...needs.values()],
     hidden: new Set(hidden),
+    guesses,
   });
   const supplied = (absolute: string, isMounted = false): LocalFile => {
     const path = shownPath(absolute);
@@ -113,21 +118,32 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
     const file = supplied(path);
     return file.kind === 'file' ? new TextDecoder().decode(file.data) : undefined;
   };
-  try {
+  /** Also lists the files that it needs. `standIn`: the text of those that are missing. */
+  const load = async (standIn?: string): Promise<ReadProject> => {
     const whole = await readProject(
       { files: [fileName], folder, env: {}, envFiles: [], profiles: [], name: draft.name },
-      { read: (path) => Promise.resolve(textAt(path)) },
+      { read: (path) => Promise.resolve(textAt(path) ?? standIn) },
     );
-    const read = { ...whole, project: withUsedObjects(whole.project) };
+    const project = withUsedObjects(whole.project);
+    for (const path of boundPaths(project, whole.isLocal)) supplied(path, true);
+    for (const path of neededPaths(project, whole.isLocal)) supplied(path);
+    return { ...whole, project };
+  };
+  try {
+    const read = await load().catch(async (error: unknown) => {
+      // A missing `env_file` must not keep the other files off the list.
+      if (needs.size > 0) await load('').catch(() => undefined);
+      throw error;
+    });
     const { project } = read;
     warnings.push(...read.warnings, ...buildNotes(read));
-    const bound = boundPaths(project, read.isLocal);
-    for (const path of bound) supplied(path, true);
     requireMounted(read, draft);
+    const hasBinds = boundPaths(project, read.isLocal).length > 0;
+    const deployed = connection && (await readDeployedStack(connection, project.name, hasBinds));
     const converted = await convertProject(read, {
       readFile: (path) => Promise.resolve(supplied(path)),
       warn: (text) => warnings.push(text),
-      deployed: connection && (await readDeployedStack(connection, project.name, bound.length > 0)),
+      deployed,
       proxies:
         connection && hasRouters(project)
           ? await readDeployedProxies(connection, project.name)
@@ -140,7 +156,13 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
       throw error instanceof UsageError ? read.errorWithLocation(error) : error;
     }
     const name = project.name === unnamed ? '' : project.name;
-    return result({ ...converted.spec, name }, [], read.fileValues);
+    const declared = Object.entries(project.configs ?? {}).map(([key, one]) => one.name ?? key);
+    const kept = withDeployedPermissions(
+      converted.spec,
+      deployed?.services ?? [],
+      new Set(declared),
+    );
+    return result({ ...kept.spec, name }, [], read.fileValues, kept.guesses);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return result(undefined, error.message.split(/\n(?=\S+:\d+:)/));

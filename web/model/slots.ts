@@ -1,7 +1,8 @@
 /** The tasks of a service by slot, and how far a rollout has got. */
-import { TaskState } from '#proto';
+import { TaskState, replicasOf } from '#proto';
 import type { Node, Service, ServiceSummary, Task } from '#proto';
-import { compareNames } from './format.ts';
+import { compareNames, numberText } from './format.ts';
+import { isJob } from './objects.ts';
 import { hasEnded, hasFailed, rolloutOf, taskState } from './states.ts';
 import type { State } from './tone.ts';
 
@@ -46,6 +47,29 @@ export function slotsOf(
     });
   }
   return slots.sort((a, b) => compareNames(a.key, b.key));
+}
+
+export function slotCountText(service: Service, summary: ServiceSummary | undefined): string {
+  const { running = 0, desired = 0, completed = 0 } = summary ?? {};
+  if (!isJob(service)) return `${numberText(running)} of ${numberText(desired)} running`;
+  const run = service.jobStatus?.lastRun ?? 0;
+  return run === 0 ? 'no run yet' : `${completed} completed in run ${run}`;
+}
+
+export function whyNoSlots(service: Service): string {
+  const { spec, jobStatus, dependencyStatus } = service;
+  if (service.isStopped) return 'Its stack is stopped.';
+  const awaited = dependencyStatus?.waitingFor ?? [];
+  if (awaited.length > 0) return `It has no tasks while it waits for ${awaited.join(', ')}.`;
+  if (isJob(service))
+    return (jobStatus?.lastRun ?? 0) === 0
+      ? 'The job has not run yet.'
+      : 'The job has no tasks at the moment.';
+  if (spec?.mode?.kind === 'global') return 'No node is suitable.';
+  if (replicasOf(service) > 0) return 'Its tasks are about to be created.';
+  return spec?.autoscale === undefined
+    ? 'It is scaled to 0.'
+    : 'It is idle. The next request to one of its routes starts it.';
 }
 
 export function lastFailure(tasks: readonly Task[]): Task | undefined {

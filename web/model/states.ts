@@ -97,6 +97,16 @@ const deploymentStates: Readonly<Record<StackState, State>> = {
 export const deploymentState = (status: StackStatus | undefined): State =>
   deploymentStates[status?.state ?? StackState.DEPLOYING];
 
+/** What a revision's deployment is doing. Undefined if it has ended, or the stack is at another one. */
+export function deploymentPhase(
+  stack: Stack | undefined,
+  revision: number,
+): 'deploying' | 'rolling-back' | undefined {
+  const { state: current, failedRevision } = stack?.status ?? {};
+  if (current === StackState.ROLLING_BACK && failedRevision === revision) return 'rolling-back';
+  return current === StackState.DEPLOYING && stack?.revision === revision ? 'deploying' : undefined;
+}
+
 const runStates: Readonly<Partial<Record<StackRunState, State>>> = {
   [StackRunState.STOPPING]: state('busy', 'Stopping'),
   [StackRunState.STOPPED]: state('idle', 'Stopped'),

@@ -6,6 +6,12 @@ import type { NodeRow } from './cluster.ts';
 export const withGaps = (column: readonly number[], factor = 1): (number | null)[] =>
   column.map((value) => (value < 0 ? null : value * factor));
 
+/** The indexes of the samples without a neighbour, through which no line can be drawn. */
+export function loneSamples(values: readonly (number | null)[]): number[] {
+  const has = (at: number): boolean => typeof values[at] === 'number';
+  return [...values.keys()].filter((at) => has(at) && !has(at - 1) && !has(at + 1));
+}
+
 /** The time of each step, in seconds. */
 export const timesOf = ({ startMs, stepMs, steps }: GetUsageHistoryResponse): number[] =>
   Array.from({ length: steps }, (_, at) => (startMs + (at + 1) * stepMs) / 1000);

@@ -2,10 +2,12 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { listUsers } from '#client/lists';
+import { untilFresh } from '#client/updates';
 import { ControlService, User } from '#proto';
 import type { Invitation, UserDetails } from '#proto';
 import { grantCells } from '#spec/grants';
 import { call, can, connection, session, useQuery } from '../../api/index.ts';
+import { changedMeanwhile, isSame } from '../../model/edits.ts';
 import { counted, tsctl } from '../../model/format.ts';
 import { formOf, grantFlags, grantsIn } from '../../model/grant-form.ts';
 import { sortedBy } from '../../model/rows.ts';
@@ -19,6 +21,7 @@ import { Notice } from '../../ui/status.tsx';
 import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
 import { Time } from '../../ui/text.tsx';
+import { useField } from '../../ui/use-field.ts';
 import { GrantFields, TextField, grantColumns, showOnce } from './forms.tsx';
 
 const periodMs = 2_000;
@@ -63,11 +66,22 @@ function CreateDialog(): JSX.Element {
   );
 }
 
-function RoleDialog({ user }: { readonly user: User }): JSX.Element {
-  const [form, setForm] = useState(formOf(user.grants));
+/** It follows the user's role while it is open. */
+function RoleDialog(props: { readonly user: User }): JSX.Element {
+  const ref = props.user.id;
+  const read = async (): Promise<User> => userOf(await call(ControlService.getUser, { ref }));
+  const { data: user = props.user, reload } = useQuery(read, [ref], { everyMs: periodMs });
+  const { value: form, set: setForm, isReset } = useField(formOf(user.grants));
   const run = async (): Promise<string> => {
-    const request = { ref: user.id, version: user.meta?.version ?? 0 };
-    await call(ControlService.updateUser, { ...request, grants: grantsIn(form) });
+    await untilFresh(async () => {
+      const { grants, meta } = await read();
+      if (!isSame(grants, user.grants)) {
+        reload();
+        throw changedMeanwhile(`${user.name} has been given another role in the meantime`);
+      }
+      const request = { ref, version: meta?.version ?? 0, grants: grantsIn(form) };
+      await call(ControlService.updateUser, request);
+    });
     return `The role of ${user.name} was changed.`;
   };
   return (
@@ -77,6 +91,11 @@ function RoleDialog({ user }: { readonly user: User }): JSX.Element {
       confirm="Change"
       run={run}
     >
+      {isReset && (
+        <Notice tone="warn">
+          Somebody has changed the role in the meantime. This is the new one.
+        </Notice>
+      )}
       <GrantFields form={form} onChange={setForm} />
       {isMe(user) && <Notice tone="warn">This is you. Only an admin can undo it.</Notice>}
     </ActionDialog>

@@ -94,10 +94,20 @@ const columns: readonly Column<RouteStatus>[] = [
     sort: ({ certificate }) => certificate?.notAfterMs || Number.MAX_SAFE_INTEGER,
     cell: ({ certificate }) => <Time atMs={certificate?.notAfterMs ?? 0} />,
   },
-  actionColumn(
-    ({ certificate }: RouteStatus) =>
-      certificate && mayRetry.includes(certificate.state) && <Retry certificate={certificate} />,
-  ),
+  actionColumn(({ certificate, route, serviceName }: RouteStatus) => (
+    <>
+      {certificate && mayRetry.includes(certificate.state) && <Retry certificate={certificate} />}
+      {serviceName !== '' && route?.redirect === undefined && (
+        <a
+          class="button is-quiet"
+          href={paths.service(serviceName)}
+          title={`Requests and latency of all routes of ${serviceName}`}
+        >
+          Graphs
+        </a>
+      )}
+    </>
+  )),
 ];
 
 function Ingress({ nodes }: { readonly nodes: readonly IngressNode[] }): JSX.Element | null {

@@ -7,6 +7,8 @@ import { UsageError, hasCode, messageOf } from '#lib';
 import { ChangePlan, ControlService, DeployStackRequest } from '#proto';
 import { withHiddenValues } from '#spec/plan/hidden-values';
 import { call, can, connection } from '../../api/index.ts';
+import { cautionsOf } from '../../model/cautions.ts';
+import type { Caution } from '../../model/cautions.ts';
 import { convertDraft } from '../../model/draft.ts';
 import type { Conversion, Draft } from '../../model/draft.ts';
 import { tsctl } from '../../model/format.ts';
@@ -31,11 +33,12 @@ const drafts = new Map<string, Draft>();
 interface Planned {
   readonly name: string;
   readonly plan: ChangePlan;
+  readonly cautions: readonly Caution[];
   readonly sealed: Uint8Array;
 }
 
 async function planOf(draft: Draft): Promise<Planned> {
-  const { spec, findings, hidden } = await convertDraft(draft, connection);
+  const { spec, findings, hidden, guesses } = await convertDraft(draft, connection);
   const texts = findings.map(({ line, text }) => (line > 0 ? `Line ${line}: ${text}` : text));
   if (spec === undefined) throw new UsageError(texts[0] ?? '');
   if (spec.name === '') throw new UsageError('Enter a name for the stack.');
@@ -45,9 +48,11 @@ async function planOf(draft: Draft): Promise<Planned> {
   const deployStack = DeployStackRequest.create({ spec, isPruning, isImageUpdated: true });
   const change = { request: { kind: 'deployStack', deployStack } } as const;
   const answer = await call(ControlService.planChanges, { change, isKept: true }, limits);
-  const plan = withHiddenValues(answer.plan ?? ChangePlan.create(), hidden);
+  const whole = answer.plan ?? ChangePlan.create();
+  const plan = withHiddenValues(whole, hidden, { keepsVariables: true });
+  const cautions = cautionsOf(whole, { findings, guesses });
   const warnings = [...texts, ...plan.warnings];
-  return { name: spec.name, plan: { ...plan, warnings }, sealed: answer.sealed };
+  return { name: spec.name, plan: { ...plan, warnings }, cautions, sealed: answer.sealed };
 }
 
 /** The last result stays until the next one is there. Undefined for an empty file. */
@@ -178,6 +183,11 @@ function Prepare({ stack }: { readonly stack: string }): JSX.Element {
     <Page title={`Deploy ${name}`} status={<Steps current={1} />} actions={back}>
       <Plan plan={planned.plan} />
       <div class="card padded column">
+        {planned.cautions.map(({ tone, title, text }) => (
+          <Notice tone={tone} title={title}>
+            <Message text={text} />
+          </Notice>
+        ))}
         {failure !== undefined && <Refusal {...failure} />}
         <div class="field">
           <span class="muted small">The same in a terminal</span>

@@ -136,6 +136,7 @@ export function Edit(props: {
             <NeededFiles
               needs={needs}
               files={draft.files}
+              isDeployed={existing !== undefined}
               onChange={(path, file) => onChange({ files: new Map(draft.files).set(path, file) })}
             />
           )}

@@ -63,12 +63,14 @@ export function FileButton(props: {
 
 function contentText(file: LocalFile): string {
   if (file.kind === 'file') return memoryText(file.data.length);
-  return file.kind === 'folder' ? counted(file.files.size, 'file') : 'Empty';
+  return file.kind === 'folder' ? counted(file.files.size, 'file') : 'Nothing is copied';
 }
 
 export function NeededFiles(props: {
   readonly needs: readonly Need[];
   readonly files: Draft['files'];
+  /** The stack exists already. */
+  readonly isDeployed: boolean;
   readonly onChange: (path: string, file: LocalFile) => void;
 }): JSX.Element {
   return (
@@ -96,6 +98,11 @@ export function NeededFiles(props: {
                 </button>
               )}
             </div>
+            {isMounted && props.isDeployed && (file?.kind ?? 'missing') === 'missing' && (
+              <p class="muted small">
+                “Start empty” does not empty a volume: if this path already has one, its files stay.
+              </p>
+            )}
           </li>
         );
       })}

@@ -9,10 +9,11 @@ import { ageText } from '../../model/format.ts';
 import { imageOf, isJob } from '../../model/objects.ts';
 import { paths } from '../../model/paths.ts';
 import { updatedCount } from '../../model/slots.ts';
-import { rolloutOf, troubleOf } from '../../model/states.ts';
+import { deploymentPhase, rolloutOf, troubleOf } from '../../model/states.ts';
 import { needsAttention } from '../../model/tone.ts';
 import { stacks } from '../../ui/cluster.ts';
 import { Bar } from '../../ui/meters.tsx';
+import { Loading } from '../../ui/states.tsx';
 import { Notice, Status } from '../../ui/status.tsx';
 import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
@@ -99,6 +100,7 @@ export function Progress(props: { readonly name: string; readonly revision: numb
   const { data, error } = useQuery(follow, [name, revision]);
   const row = stacks.value.find((one) => one.name === name);
   const status = row?.stack?.status;
+  const phase = deploymentPhase(row?.stack, revision);
   const rows = row?.services ?? [];
   const waiting = rows.filter(({ service }) => /canary|paused/.test(rolloutOf(service) ?? ''));
   return (
@@ -110,7 +112,9 @@ export function Progress(props: { readonly name: string; readonly revision: numb
           <Notice tone="warn" title="The outcome is not known">
             <Message text={error.message} />
           </Notice>
-        ) : status?.state === StackState.ROLLING_BACK ? (
+        ) : phase === undefined || status === undefined ? (
+          <Loading lines={1} />
+        ) : phase === 'rolling-back' ? (
           <Notice tone="warn" title="It has failed, and is being rolled back">
             <Message text={`${status.failedService}: ${status.message}`} />
           </Notice>

@@ -6,6 +6,7 @@ import { changeNode } from '#client/updates';
 import { Availability } from '#proto';
 import { can, connection, useNodeTasks } from '../../api/index.ts';
 import type { NodeRow } from '../../model/cluster.ts';
+import { withAvailability } from '../../model/edits.ts';
 import { tsctl } from '../../model/format.ts';
 import { hasEnded } from '../../model/states.ts';
 import { Action, ActionDialog } from '../../ui/action.tsx';
@@ -24,7 +25,10 @@ async function setAvailability(
   done: string,
   drainIgnoresBudgets = false,
 ): Promise<string> {
-  await changeNode(connection, node.id, (spec) => ({ ...spec, availability, drainIgnoresBudgets }));
+  const shown = node.spec?.availability ?? Availability.ACTIVE;
+  await changeNode(connection, node.id, (spec) =>
+    withAvailability(spec, shown, availability, drainIgnoresBudgets),
+  );
   return done;
 }
 

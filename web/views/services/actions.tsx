@@ -1,19 +1,21 @@
 /** What can be done to a service: a button for each, with its dialog. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { changeService } from '#client/updates';
 import type { ServiceChange } from '#client/updates';
 import { ControlService, replicasOf } from '#proto';
 import type { AutoscaleSpec, Service } from '#proto';
 import { limits } from '#spec/limits';
-import { editTask, setReplicas } from '#spec/service/edit';
-import { parseAutoscale } from '#spec/service/syntax/autoscale';
-import { call, can, connection } from '../../api/index.ts';
+import { editTask } from '#spec/service/edit';
+import { call, can, connection, live } from '../../api/index.ts';
+import { changedMeanwhile, rangeText, rangedSpec } from '../../model/edits.ts';
+import { reopenAdvice, scaledSpec } from '../../model/edits.ts';
 import { counted, tsctl } from '../../model/format.ts';
 import { nameOf, stackOf } from '../../model/objects.ts';
 import { Action, ActionDialog } from '../../ui/action.tsx';
 import { toast } from '../../ui/dialog.tsx';
 import { Icon } from '../../ui/icon.tsx';
+import { Notice } from '../../ui/status.tsx';
+import { useField } from '../../ui/use-field.ts';
 import { RollBackDialog } from './roll-back.tsx';
 
 const { replicasMax } = limits;
@@ -27,9 +29,17 @@ async function change({ id }: Service, edit: ServiceChange, done: string): Promi
   return done;
 }
 
-function ScaleDialog({ service }: Props): JSX.Element {
+/** An update that has replaced the one which the user has seen must not be let through in its place. */
+async function resume(seen: Service, isPromotion: boolean): Promise<void> {
+  const { service } = await call(ControlService.getService, { ref: seen.id });
+  if (service?.revision?.number !== seen.revision?.number)
+    throw changedMeanwhile(`${nameOf(seen)} has been updated again`, reopenAdvice);
+  await call(ControlService.resumeUpdate, { ref: seen.id, isPromotion });
+}
+
+function CountDialog({ service }: Props): JSX.Element {
   const [name, current] = [nameOf(service), replicasOf(service)];
-  const [text, setText] = useState(String(current));
+  const { value: text, set: setText, isReset } = useField(String(current));
   const isValid = /^\d+$/.test(text) && Number(text) <= replicasMax;
   const count = isValid ? Number(text) : current;
   const step = (by: 1 | -1): JSX.Element => (
@@ -54,9 +64,14 @@ function ScaleDialog({ service }: Props): JSX.Element {
       isDanger={count === 0 && current > 0}
       isBlocked={!isValid}
       run={() =>
-        change(service, (spec) => setReplicas(spec, name, count), `${name} is scaled to ${count}.`)
+        change(
+          service,
+          (spec, present) => scaledSpec(spec, present, current, count),
+          `${name} is scaled to ${count}.`,
+        )
       }
     >
+      {isReset && <Notice tone="warn">Somebody has scaled it to {current} in the meantime.</Notice>}
       <div class="row">
         <input
           class="count-input"
@@ -81,12 +96,10 @@ function ScaleDialog({ service }: Props): JSX.Element {
 /** The cluster chooses the count of an autoscaled service, so only its range can be set. */
 function RangeDialog({ service, range }: Props & { readonly range: AutoscaleSpec }): JSX.Element {
   const name = nameOf(service);
-  const [texts, setTexts] = useState({ min: String(range.min), max: String(range.max) });
-  const text = `min=${texts.min},max=${texts.max}`;
-  const edit: ServiceChange = (spec) => ({
-    ...spec,
-    autoscale: parseAutoscale('--autoscale', text, spec.autoscale),
-  });
+  const ends = { min: useField(String(range.min)), max: useField(String(range.max)) };
+  const texts = { min: ends.min.value, max: ends.max.value };
+  const text = rangeText(range, texts);
+  const edit: ServiceChange = (spec) => rangedSpec(spec, range, texts);
   const field = (key: 'min' | 'max', label: string): JSX.Element => (
     <label class="field">
       <span>{label}</span>
@@ -97,17 +110,27 @@ function RangeDialog({ service, range }: Props & { readonly range: AutoscaleSpec
         max={replicasMax}
         required
         value={texts[key]}
-        onInput={(event) => setTexts({ ...texts, [key]: event.currentTarget.value })}
+        onInput={(event) => ends[key].set(event.currentTarget.value)}
       />
     </label>
   );
   return (
     <ActionDialog
       title={`Scale ${name}`}
-      command={tsctl('service', 'update', '--autoscale', text, name)}
+      command={tsctl(
+        'service',
+        'update',
+        '--autoscale',
+        text || `min=${range.min},max=${range.max}`,
+        name,
+      )}
       confirm="Scale"
-      run={() => change(service, edit, `${name} scales between ${texts.min} and ${texts.max}.`)}
+      isBlocked={text === ''}
+      run={() => change(service, edit, `The range of ${name} was changed.`)}
     >
+      {(ends.min.isReset || ends.max.isReset) && (
+        <Notice tone="warn">Somebody has changed the range in the meantime.</Notice>
+      )}
       <p>It scales by itself, and has {counted(replicasOf(service), 'replica')} now.</p>
       <div class="row">
         {field('min', 'At least')}
@@ -117,8 +140,16 @@ function RangeDialog({ service, range }: Props & { readonly range: AutoscaleSpec
   );
 }
 
+/** It follows the service while it is open. */
+function ScaleDialog(props: Props): JSX.Element {
+  const service = live.services.value.get(props.service.id) ?? props.service;
+  const range = service.spec?.autoscale;
+  if (range === undefined) return <CountDialog service={service} />;
+  return <RangeDialog service={service} range={range} />;
+}
+
 export function Scale({ service }: Props): JSX.Element {
-  const { mode, autoscale } = service.spec ?? {};
+  const { mode } = service.spec ?? {};
   return (
     <Action
       label="Scale"
@@ -127,13 +158,7 @@ export function Scale({ service }: Props): JSX.Element {
       obstacle={
         mode?.kind === 'global' ? 'A global service runs one task on every node.' : undefined
       }
-      dialog={
-        autoscale === undefined ? (
-          <ScaleDialog service={service} />
-        ) : (
-          <RangeDialog service={service} range={autoscale} />
-        )
-      }
+      dialog={<ScaleDialog service={service} />}
     />
   );
 }
@@ -185,7 +210,7 @@ export function RollBack({
 export function Promote({ service }: Props): JSX.Element {
   const name = nameOf(service);
   const run = async (): Promise<string> => {
-    await call(ControlService.resumeUpdate, { ref: service.id, isPromotion: true });
+    await resume(service, true);
     return `${name} is promoted.`;
   };
   const dialog = (
@@ -238,7 +263,7 @@ export function Pause({ service }: Props): JSX.Element {
 export function Resume({ service }: Props): JSX.Element {
   const name = nameOf(service);
   const run = async (): Promise<string> => {
-    await call(ControlService.resumeUpdate, { ref: service.id });
+    await resume(service, false);
     return `The update of ${name} continues.`;
   };
   const dialog = (

@@ -1,11 +1,12 @@
 /** The dialogs that roll back a service or a stack. They show the plan, and apply exactly that. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { updateRequest } from '#client/updates';
-import { hasCode } from '#lib';
+import { hasCode, messageOf } from '#lib';
 import { ControlService, PlannedTaskKind, StackChangeKind } from '#proto';
 import type { ChangePlan, PlannedChange, Service } from '#proto';
 import { call, connection, useQuery } from '../../api/index.ts';
-import { counted, tsctl } from '../../model/format.ts';
+import { counted, sentence, tsctl } from '../../model/format.ts';
 import { nameOf } from '../../model/objects.ts';
 import { ActionDialog } from '../../ui/action.tsx';
 import { FieldChanges } from '../../ui/field-changes.tsx';
@@ -65,14 +66,19 @@ interface PlannedProps {
 export function PlannedRollBack({ noun, name, revision, request }: PlannedProps): JSX.Element {
   const read = async () =>
     call(ControlService.planChanges, { change: { request: await request() }, isKept: true });
-  const { data, error, reload } = useQuery(read, []);
+  const [attempt, setAttempt] = useState(0);
+  const { data, error } = useQuery(read, [attempt]);
   const run = async (): Promise<string> => {
     try {
       await call(ControlService.applyPlan, { sealed: data?.sealed ?? new Uint8Array() });
     } catch (refusal) {
       // Only a plan that no longer fits is replaced: after an unknown outcome, a new one could undo the rollback.
-      if (hasCode(refusal, 'STALE_VERSION')) reload();
-      throw refusal;
+      if (!hasCode(refusal, 'STALE_VERSION')) throw refusal;
+      setAttempt(attempt + 1);
+      const why = sentence(messageOf(refusal).replace(/: make a new plan$/, ''));
+      throw new Error(`${why} The plan above is a new one: check it before you confirm again.`, {
+        cause: refusal,
+      });
     }
     return `${name} is rolling back.`;
   };

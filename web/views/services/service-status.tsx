@@ -5,8 +5,7 @@ import type { Service, Task } from '#proto';
 import { call, live, useQuery, useServiceTasks } from '../../api/index.ts';
 import type { ServiceRow } from '../../model/cluster.ts';
 import { numberText, tsctl } from '../../model/format.ts';
-import { isJob } from '../../model/objects.ts';
-import { lastFailure, slotsOf } from '../../model/slots.ts';
+import { lastFailure, slotCountText, slotsOf, whyNoSlots } from '../../model/slots.ts';
 import { hasEnded, rolloutOf } from '../../model/states.ts';
 import { needsAttention } from '../../model/tone.ts';
 import { problems } from '../../ui/cluster.ts';
@@ -60,16 +59,6 @@ function Usage({ service }: { readonly service: Service }): JSX.Element {
   );
 }
 
-function whyNoSlots(service: Service): string {
-  if (service.isStopped) return 'Its stack is stopped.';
-  if (isJob(service)) return 'The job is not running, and the tasks of its last run are gone.';
-  if (service.spec?.autoscale?.min === 0)
-    return 'It is idle. The next request to one of its routes starts it.';
-  return service.spec?.mode?.kind === 'global'
-    ? 'No node is suitable.'
-    : 'It is scaled to 0, or its first tasks are about to be created.';
-}
-
 function Slots({
   row,
   tasks,
@@ -81,9 +70,7 @@ function Slots({
   const slots = slotsOf(service, tasks, live.nodes.value);
   const { autoscale } = service.spec ?? {};
   const scaled = service.autoscaleStatus;
-  const counts = isJob(service)
-    ? `${summary?.completed ?? 0} completed in run ${service.jobStatus?.lastRun ?? 0}`
-    : `${numberText(summary?.running ?? 0)} of ${numberText(summary?.desired ?? 0)} running`;
+  const counts = slotCountText(service, summary);
   return (
     <Section
       title="Slots"

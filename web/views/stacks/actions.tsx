@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { ControlService, RollbackStackRequest, StackRunState } from '#proto';
 import type { Stack } from '#proto';
 import { call, can } from '../../api/index.ts';
+import { changedMeanwhile, reopenAdvice } from '../../model/edits.ts';
 import { tsctl } from '../../model/format.ts';
 import { Action, ActionDialog } from '../../ui/action.tsx';
 import { PlannedRollBack } from '../services/roll-back.tsx';
@@ -55,6 +56,10 @@ const changes = {
   },
 } as const;
 
+const isStopped = (stack: Stack | undefined): boolean =>
+  stack?.runStatus?.state === StackRunState.STOPPED ||
+  stack?.runStatus?.state === StackRunState.STOPPING;
+
 function RunAction({
   name,
   verb,
@@ -64,6 +69,9 @@ function RunAction({
 }): JSX.Element {
   const { label, icon, done, text } = changes[verb];
   const run = async (): Promise<string> => {
+    // A restart would start it again.
+    if (verb === 'restart' && isStopped((await call(ControlService.getStack, { ref: name })).stack))
+      throw changedMeanwhile(`somebody has stopped ${name} in the meantime`, reopenAdvice);
     if (verb === 'start') await call(ControlService.startStack, { ref: name });
     else await call(ControlService.stopStack, { ref: name, isRestart: verb === 'restart' });
     return `${name} is ${done}.`;
@@ -89,9 +97,9 @@ function RunAction({
   );
 }
 
-export function RunActions({ stack: { name, runStatus } }: { readonly stack: Stack }): JSX.Element {
-  if (runStatus?.state === StackRunState.STOPPED || runStatus?.state === StackRunState.STOPPING)
-    return <RunAction name={name} verb="start" />;
+export function RunActions({ stack }: { readonly stack: Stack }): JSX.Element {
+  const { name } = stack;
+  if (isStopped(stack)) return <RunAction name={name} verb="start" />;
   return (
     <>
       <RunAction name={name} verb="restart" />

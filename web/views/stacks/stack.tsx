@@ -12,6 +12,7 @@ import { deploymentState, rolloutOf } from '../../model/states.ts';
 import { rankOf } from '../../model/tone.ts';
 import { ActionLink } from '../../ui/action.tsx';
 import { problems, stacks } from '../../ui/cluster.ts';
+import { openDialog } from '../../ui/dialog.tsx';
 import { Page, Section, Tabs } from '../../ui/page.tsx';
 import { Empty, Loaded, Missing } from '../../ui/states.tsx';
 import { Notice, Status } from '../../ui/status.tsx';
@@ -22,6 +23,7 @@ import { ProblemList } from '../overview/problem-list.tsx';
 import { Rollout } from '../services/rollout.tsx';
 import { ServiceTable } from '../services/service-table.tsx';
 import { RollBackStack, RunActions } from './actions.tsx';
+import { ChangesDialog } from './changes.tsx';
 import { StackMap } from './map.tsx';
 
 /** A map of more services is too crowded to read. */
@@ -108,6 +110,19 @@ function Revisions({ stack }: { readonly stack: Stack }): JSX.Element {
           <span class="muted">
             <Message text={notes.filter(Boolean).join('; ')} />
           </span>
+        );
+      },
+    },
+    {
+      title: 'Changes',
+      cell: ({ number }) => {
+        const from = revisions.data?.revisions.find((one) => one.number < number)?.number;
+        if (from === undefined) return <span class="muted">–</span>;
+        const dialog = <ChangesDialog stack={stack.name} from={from} to={number} />;
+        return (
+          <button type="button" class="button is-quiet" onClick={() => openDialog(dialog)}>
+            Compare with {from}
+          </button>
         );
       },
     },

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { Tone } from '../../model/tone.ts';
+import { loneSamples } from '../../model/usage.ts';
 import { theme } from '../../ui/theme.ts';
 
 export interface Line {
@@ -112,13 +113,18 @@ function optionsOf(
     ],
     series: [
       {},
-      ...lines.map(({ tone, isReference }): uPlot.Series => {
+      ...lines.map(({ tone, isReference }, at): uPlot.Series => {
         const stroke = colourOf(host, tone);
         const look =
           isReference === true
             ? { dash: [6, 6], width: 1 }
             : { fill: `rgb(from ${stroke} r g b / 0.1)`, width: 1.5 };
-        return { stroke, ...look, points: { show: false }, ...(stepped && { paths: stepped }) };
+        const filter = (): number[] | null => {
+          const lone = isReference === true ? [] : loneSamples(latest().lines[at]?.values ?? []);
+          return lone.length > 0 ? lone : null;
+        };
+        const points = { show: false, filter, size: 6, fill: stroke };
+        return { stroke, ...look, points, ...(stepped && { paths: stepped }) };
       }),
     ],
     hooks: {
