@@ -18,6 +18,8 @@ export type {
   ImageDocument,
   Manifest,
 } from './images/manifest.ts';
+export { packImage, partsOfImage } from './images/pack-image-io.ts';
+export type { StoredImage } from './images/pack-image-io.ts';
 export {
   familiarName,
   formatReference,

@@ -236,6 +236,14 @@ const imageCommands: readonly LeafCommand[] = [
     () => import('./commands/image/rm.ts'),
     'remove',
   ),
+  leaf(
+    'inspect',
+    'Display detailed information on one or more images',
+    () => import('./commands/image/inspect.ts'),
+  ),
+  leaf('history', 'Show the history of an image', () => import('./commands/image/history.ts')),
+  leaf('tag', 'Give an image another name', () => import('./commands/image/tag.ts')),
+  leaf('save', 'Save an image to an archive', () => import('./commands/image/save.ts')),
   leaf('prune', 'Remove unused images', () => import('./commands/image/prune.ts')),
 ];
 

@@ -1,6 +1,6 @@
 /** The `Images` port on containerd. Look-ups are cached. */
-import { Image, Namespace, NamespacesService } from '#proto/containerd';
-import { newId } from '#lib';
+import { ContentService, Image, Namespace, NamespacesService } from '#proto/containerd';
+import { ClusterError, newId } from '#lib';
 import type { Basics, Ms } from '#lib';
 import type { ImageInfo, Platform, RegistryAuth } from '#proto';
 import { ImageInfo as ImageInfoCodec } from '#proto';
@@ -20,6 +20,7 @@ import {
   viewOf,
 } from '#archive/images-io';
 import type { ArchiveImage, BlobCall, BlobDescriptor, ImageReference } from '#archive/images-io';
+import type { StoredImage } from '#archive/images-io';
 import { ImagePruner } from './image-pruner-io.ts';
 import { loadedAtMs, usedAtMs } from './image-records-io.ts';
 import { ImageStore } from './image-store-io.ts';
@@ -222,6 +223,19 @@ export class ContainerdImages implements Images {
       );
     }
     return infos.toSorted((a, b) => ((a.names[0] ?? '') < (b.names[0] ?? '') ? -1 : 1));
+  }
+
+  async open(name: string, signal: AbortSignal): Promise<StoredImage> {
+    const { containerd, platform } = this.#options;
+    const fullName = recordName(parseReference(name));
+    const { target } = (await this.#store.records.get(fullName, signal)) ?? {};
+    if (target === undefined) throw new ClusterError('NOT_FOUND', `no image ${name} on this host`);
+    async function* read(digest: string): AsyncGenerator<Uint8Array> {
+      const request = { digest, offset: 0, size: 0 };
+      for await (const { data } of containerd.stream(ContentService.read, request, { signal }))
+        yield data;
+    }
+    return { name: fullName, target, platform, read };
   }
 
   async remove(name: string, force: boolean, signal: AbortSignal): Promise<void> {

@@ -1,8 +1,11 @@
+import { packImage, partsOfImage } from '#archive/images-io';
 import { ClusterError } from '#lib';
+import type { ReadImageRequest } from '#proto';
 import type { WorkFindBlobs, WorkLoadImage, WorkPruneImages, WorkPullImage } from '#proto';
 import type { WorkCheckRegistryLogin, WorkRemoveImage, WorkResolveImage } from '#proto';
 import {
   FoundBlobs,
+  ImagePart,
   ImageProgress,
   NodeImages,
   PrunedImages,
@@ -73,6 +76,23 @@ export async function listImages(context: RequestContext): Promise<void> {
   const { runtime, nodeId, signal } = context;
   const images = NodeImages.create({ nodeId, images: await runtime.images.list(signal) });
   await sendUp(context, { kind: 'images', images });
+}
+
+/** Bytes per message. */
+const pieceBytes = 256 << 10;
+
+export async function readImage(request: ReadImageRequest, context: RequestContext): Promise<void> {
+  const { runtime, signal } = context;
+  const image = await runtime.images.open?.(request.image, signal);
+  if (image === undefined) throw new ClusterError('UNIMPLEMENTED', 'this node has no image store');
+  const send = (part: Partial<ImagePart>): Promise<void> =>
+    sendUp(context, { kind: 'imagePart', imagePart: ImagePart.create(part) });
+  const parts = await partsOfImage(image);
+  await send({ config: parts.config, layerBytes: parts.manifest.layers.map(({ size }) => size) });
+  if (!request.hasArchive) return;
+  for await (const bytes of packImage(image, parts))
+    for (let at = 0; at < bytes.length; at += pieceBytes)
+      await send({ chunk: bytes.subarray(at, at + pieceBytes) });
 }
 
 export async function removeImage(

@@ -19,6 +19,7 @@ import {
   loadImage,
   pruneImages,
   pullImage,
+  readImage,
   removeImage,
   resolveImage,
 } from './images.ts';
@@ -221,6 +222,8 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return pullImage(kind.pullImage, context);
     case 'listImages':
       return listImages(context);
+    case 'readImage':
+      return readImage(kind.readImage, context);
     case 'findBlobs':
       return findBlobs(kind.findBlobs, context);
     case 'removeImage':

@@ -2,6 +2,7 @@
  * Port for the container runtime. Real: containerd (`containerd/`); simulated: `simulated/simulated-runtime.ts`. All calls
  * are idempotent by id and can be aborted. Errors are `ClusterError`s; their codes are listed at each call.
  */
+import type { StoredImage } from '#archive/images-io';
 import type {
   DeviceMapping,
   ExecProcess,
@@ -95,6 +96,8 @@ export interface Images {
     isPartial?: boolean,
   ): Promise<readonly string[]>;
   list(signal: AbortSignal): Promise<readonly ImageInfo[]>;
+  /** For reading its blobs. NOT_FOUND. Missing on a host that does not store them. */
+  open?(name: string, signal: AbortSignal): Promise<StoredImage>;
   /** Records that tasks use these images now. */
   markUsed(names: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes unused images. */

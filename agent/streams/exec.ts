@@ -4,7 +4,9 @@ import type { Clock, Ms } from '#lib';
 import { ExecExit, ExecInput, ExecOutput, ExecStart, ExecStarted } from '#proto';
 import { ReceiveWindow, SendWindow, windowBytes } from '#proto';
 import type { NodeStream } from '#proto';
+import type { Runtime } from '../runtime/port.ts';
 import type { Programs, RunningProgram } from '../runtime/program-port.ts';
+import { stopPolicyOf } from '../task/container-labels.ts';
 import { containerId, containersOf, isFinal } from '../task/task-spec.ts';
 import type { TaskView } from '../task/task-record.ts';
 import type { StreamHandler } from './stream-server.ts';
@@ -16,6 +18,7 @@ const taskPollMs: Ms = 100;
 export interface ExecOptions {
   readonly nodeId: string;
   readonly programs: Programs;
+  readonly runtime: Pick<Runtime, 'kill'>;
   readonly tasks: () => readonly TaskView[];
   readonly clock: Clock;
 }
@@ -37,6 +40,14 @@ export function execHandler(options: ExecOptions): StreamHandler {
   };
 }
 
+const done = (): Promise<void> => Promise.resolve();
+const noOutput = { async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {} };
+/** For an action that is complete when it has started. */
+const doneProgram: RunningProgram = {
+  ...{ output: noOutput, errors: noOutput, exitCode: Promise.resolve(0) },
+  ...{ write: done, endInput: done, resize: done, signal: done, close: done },
+};
+
 async function startProgram(
   { ref, containerName, action }: ExecStart,
   options: ExecOptions,
@@ -53,6 +64,12 @@ async function startProgram(
     if (action?.kind === 'process') return programs.run(id, action.process, until);
     if (action?.kind === 'readFiles') return programs.readFiles(id, action.readFiles, until);
     if (action?.kind === 'writeFiles') return programs.writeFiles(id, action.writeFiles, until);
+    if (action?.kind === 'signal') {
+      const { labels = {} } =
+        [...(view?.containers.values() ?? [])].find((one) => one.id === id) ?? {};
+      const name = action.signal.name || (stopPolicyOf(labels)?.signal ?? 'SIGTERM');
+      return options.runtime.kill(id, name, until).then(() => doneProgram);
+    }
     throw new ClusterError('UNIMPLEMENTED', 'this node does not support this request: upgrade it');
   };
   const started = start();

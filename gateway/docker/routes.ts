@@ -1,5 +1,8 @@
 /** All routes. The first that matches is used. */
+import { containerRoutes } from './containers/routes.ts';
 import type { Routes } from './http/route.ts';
+import { imageRoutes } from './images/images.ts';
+import { transferRoutes } from './images/transfers.ts';
 import { distributionRoutes } from './objects/distribution.ts';
 import { fileRoutes } from './objects/files.ts';
 import { networkRoutes } from './objects/networks.ts';
@@ -31,6 +34,9 @@ export const allRoutes = (): readonly Routes[] => [
   distributionRoutes,
 
   // Containers and images.
+  containerRoutes(),
+  transferRoutes,
+  imageRoutes,
 
   // Last, so that they hide no route.
   refusals,

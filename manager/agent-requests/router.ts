@@ -26,6 +26,7 @@ export type AgentAnswer = Extract<
       | 'nodeUsage'
       | 'recentUsage'
       | 'proxyReport'
+      | 'imagePart'
       | 'nodeTaskStats';
   }
 >;
@@ -274,6 +275,7 @@ export class AgentRequestRouter {
       case 'nodeUsage':
       case 'recentUsage':
       case 'proxyReport':
+      case 'imagePart':
       case 'nodeTaskStats':
         // The request is done once the reader has stopped reading.
         await entry.answers.push(body).catch(() => undefined);

@@ -169,6 +169,8 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   loadImage: write('image', 'push', 'deployer'),
   resolveImage: read('image', 'resolve', 'deployer', clusterWide),
   pullImage: write('image', 'pull', 'deployer'),
+  // An image is found by a name or a digest that any stack may use.
+  readImage: read('image', 'save', 'deployer', { ...clusterWide, ...sensitive }),
   removeImage: write('image', 'remove', 'deployer', clusterWide),
   pruneImages: write('image', 'prune', 'deployer', clusterWide),
 
@@ -178,5 +180,6 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
 
   listRegistryLogins: read('registry', 'list', 'admin'),
   loginRegistry: write('registry', 'login', 'admin'),
+  checkRegistryLogin: read('registry', 'check', 'deployer', clusterWide),
   logoutRegistry: write('registry', 'logout', 'admin'),
 };

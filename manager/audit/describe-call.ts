@@ -100,6 +100,8 @@ function execDetail({ action }: ExecStart): string {
       return `copy to ${action.writeFiles.path}`;
     case 'attach':
       return 'attach';
+    case 'signal':
+      return `send ${/^SIG\w{1,10}$/.test(action.signal.name) ? action.signal.name : 'a signal'}`;
     case undefined:
       return '';
   }

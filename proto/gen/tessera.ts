@@ -11174,6 +11174,117 @@ export const ListImagesResponse: MessageCodec<ListImagesResponse> = {
   },
 };
 
+export interface ReadImageRequest {
+  readonly image: string;
+  readonly nodeRef: string;
+  readonly hasArchive: boolean;
+}
+export const ReadImageRequest: MessageCodec<ReadImageRequest> = {
+  typeName: 'tessera.v1.ReadImageRequest',
+  fields: [
+    { name: 'image', number: 1, type: 'string', shape: 'one' },
+    { name: 'nodeRef', number: 2, type: 'string', shape: 'one' },
+    { name: 'hasArchive', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { image: '', nodeRef: '', hasArchive: false, ...init };
+  },
+  write(m, w) {
+    if (m.image !== '') w.uint32(10).string(m.image);
+    if (m.nodeRef !== '') w.uint32(18).string(m.nodeRef);
+    if (m.hasArchive !== false) w.uint32(24).bool(m.hasArchive);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ReadImageRequest.write, m);
+  },
+  read(r, end) {
+    const m = ReadImageRequest.create() as Mutable<ReadImageRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.image = r.string();
+          break;
+        case 2:
+          m.nodeRef = r.string();
+          break;
+        case 3:
+          m.hasArchive = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ReadImageRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ReadImageRequest.read(r, r.len);
+  },
+};
+
+export interface ImagePart {
+  readonly config: Uint8Array;
+  readonly layerBytes: readonly number[];
+  readonly chunk: Uint8Array;
+}
+export const ImagePart: MessageCodec<ImagePart> = {
+  typeName: 'tessera.v1.ImagePart',
+  fields: [
+    { name: 'config', number: 1, type: 'bytes', shape: 'one' },
+    { name: 'layerBytes', number: 2, type: 'uint64', shape: 'list' },
+    { name: 'chunk', number: 3, type: 'bytes', shape: 'one' },
+  ],
+  create(init) {
+    return { config: empty, layerBytes: [], chunk: empty, ...init };
+  },
+  write(m, w) {
+    if (m.config.length > 0) w.uint32(10).bytes(m.config);
+    if (m.layerBytes.length > 0) {
+      w.uint32(18).fork();
+      for (const v of m.layerBytes) w.uint64(safe(v, 'layerBytes'));
+      w.ldelim();
+    }
+    if (m.chunk.length > 0) w.uint32(26).bytes(m.chunk);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ImagePart.write, m);
+  },
+  read(r, end) {
+    const m = ImagePart.create() as Mutable<ImagePart>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.config = r.bytes();
+          break;
+        case 2:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.layerBytes.push(toSafe(r.uint64(), 'layerBytes'));
+          } else m.layerBytes.push(toSafe(r.uint64(), 'layerBytes'));
+          break;
+        case 3:
+          m.chunk = r.bytes();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ImagePart;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ImagePart.read(r, r.len);
+  },
+};
+
 export interface RemoveImageRequest {
   readonly image: string;
   readonly nodeRefs: readonly string[];
@@ -12553,6 +12664,7 @@ export interface ExecStart {
     | { readonly kind: 'readFiles'; readonly readFiles: ReadFiles }
     | { readonly kind: 'writeFiles'; readonly writeFiles: WriteFiles }
     | { readonly kind: 'attach'; readonly attach: AttachContainer }
+    | { readonly kind: 'signal'; readonly signal: SignalContainer }
     | undefined;
 }
 export const ExecStart: MessageCodec<ExecStart> = {
@@ -12564,6 +12676,7 @@ export const ExecStart: MessageCodec<ExecStart> = {
     { name: 'readFiles', number: 4, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ReadFiles as MessageCodec<never> },
     { name: 'writeFiles', number: 5, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => WriteFiles as MessageCodec<never> },
     { name: 'attach', number: 6, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => AttachContainer as MessageCodec<never> },
+    { name: 'signal', number: 290, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => SignalContainer as MessageCodec<never> },
   ],
   create(init) {
     return { ref: '', containerName: '', ...init };
@@ -12583,6 +12696,9 @@ export const ExecStart: MessageCodec<ExecStart> = {
         break;
       case 'attach':
         AttachContainer.write(m.action.attach, w.uint32(50).fork()).ldelim();
+        break;
+      case 'signal':
+        SignalContainer.write(m.action.signal, w.uint32(2322).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -12614,6 +12730,9 @@ export const ExecStart: MessageCodec<ExecStart> = {
           break;
         case 6:
           m.action = { kind: 'attach', attach: AttachContainer.read(r, r.uint32() + r.pos) };
+          break;
+        case 290:
+          m.action = { kind: 'signal', signal: SignalContainer.read(r, r.uint32() + r.pos) };
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -12658,6 +12777,46 @@ export const AttachContainer: MessageCodec<AttachContainer> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return AttachContainer.read(r, r.len);
+  },
+};
+
+export interface SignalContainer {
+  readonly name: string;
+}
+export const SignalContainer: MessageCodec<SignalContainer> = {
+  typeName: 'tessera.v1.SignalContainer',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SignalContainer.write, m);
+  },
+  read(r, end) {
+    const m = SignalContainer.create() as Mutable<SignalContainer>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SignalContainer;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SignalContainer.read(r, r.len);
   },
 };
 
@@ -15839,6 +15998,7 @@ export interface WorkRequest {
     | { readonly kind: 'readUsage'; readonly readUsage: WorkReadUsage }
     | { readonly kind: 'readRecentUsage'; readonly readRecentUsage: WorkReadRecentUsage }
     | { readonly kind: 'checkProxy'; readonly checkProxy: WorkCheckProxy }
+    | { readonly kind: 'readImage'; readonly readImage: ReadImageRequest }
     | undefined;
 }
 export const WorkRequest: MessageCodec<WorkRequest> = {
@@ -15868,6 +16028,7 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'readUsage', number: 220, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadUsage as MessageCodec<never> },
     { name: 'readRecentUsage', number: 221, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadRecentUsage as MessageCodec<never> },
     { name: 'checkProxy', number: 190, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkCheckProxy as MessageCodec<never> },
+    { name: 'readImage', number: 290, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => ReadImageRequest as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', ...init };
@@ -15943,6 +16104,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'checkProxy':
         WorkCheckProxy.write(m.kind.checkProxy, w.uint32(1522).fork()).ldelim();
+        break;
+      case 'readImage':
+        ReadImageRequest.write(m.kind.readImage, w.uint32(2322).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -16028,6 +16192,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 190:
           m.kind = { kind: 'checkProxy', checkProxy: WorkCheckProxy.read(r, r.uint32() + r.pos) };
+          break;
+        case 290:
+          m.kind = { kind: 'readImage', readImage: ReadImageRequest.read(r, r.uint32() + r.pos) };
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -17597,6 +17764,7 @@ export interface WorkUp {
     | { readonly kind: 'nodeUsage'; readonly nodeUsage: NodeUsage }
     | { readonly kind: 'recentUsage'; readonly recentUsage: RecentUsage }
     | { readonly kind: 'proxyReport'; readonly proxyReport: ProxyReport }
+    | { readonly kind: 'imagePart'; readonly imagePart: ImagePart }
     | undefined;
 }
 export const WorkUp: MessageCodec<WorkUp> = {
@@ -17619,6 +17787,7 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'nodeUsage', number: 220, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeUsage as MessageCodec<never> },
     { name: 'recentUsage', number: 221, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => RecentUsage as MessageCodec<never> },
     { name: 'proxyReport', number: 190, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => ProxyReport as MessageCodec<never> },
+    { name: 'imagePart', number: 290, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => ImagePart as MessageCodec<never> },
   ],
   create(init) {
     return { ...init };
@@ -17675,6 +17844,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'proxyReport':
         ProxyReport.write(m.body.proxyReport, w.uint32(1522).fork()).ldelim();
+        break;
+      case 'imagePart':
+        ImagePart.write(m.body.imagePart, w.uint32(2322).fork()).ldelim();
         break;
     }
     const unknown = (m as Extended)[unknownFields];
@@ -17739,6 +17911,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 190:
           m.body = { kind: 'proxyReport', proxyReport: ProxyReport.read(r, r.uint32() + r.pos) };
+          break;
+        case 290:
+          m.body = { kind: 'imagePart', imagePart: ImagePart.read(r, r.uint32() + r.pos) };
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -36618,9 +36793,11 @@ export const ControlService = {
   resolveImage: method('/tessera.v1.Control/ResolveImage', false, false, ResolveImageRequest, ResolveImageResponse),
   pullImage: method('/tessera.v1.Control/PullImage', false, true, PullImageRequest, ImageProgress),
   listImages: method('/tessera.v1.Control/ListImages', false, false, ListImagesRequest, ListImagesResponse),
+  readImage: method('/tessera.v1.Control/ReadImage', false, true, ReadImageRequest, ImagePart),
   removeImage: method('/tessera.v1.Control/RemoveImage', false, false, RemoveImageRequest, RemoveImageResponse),
   pruneImages: method('/tessera.v1.Control/PruneImages', false, false, PruneImagesRequest, PruneImagesResponse),
   loginRegistry: method('/tessera.v1.Control/LoginRegistry', false, false, LoginRegistryRequest, LoginRegistryResponse),
+  checkRegistryLogin: method('/tessera.v1.Control/CheckRegistryLogin', false, false, LoginRegistryRequest, LoginRegistryResponse),
   logoutRegistry: method('/tessera.v1.Control/LogoutRegistry', false, false, LogoutRegistryRequest, LogoutRegistryResponse),
   listRegistryLogins: method('/tessera.v1.Control/ListRegistryLogins', false, false, ListRegistryLoginsRequest, ListRegistryLoginsResponse),
   createLogDrain: method('/tessera.v1.Control/CreateLogDrain', false, false, CreateLogDrainRequest, CreateLogDrainResponse),

@@ -150,6 +150,8 @@ export function everyMethod(
     deployStack: ['deployer', { spec: StackSpec.create({ name: own }) }],
     convertVolume: ['deployer*', { name: 'none-such' }],
     removeLocalVolume: ['deployer*', { name: 'none-such' }],
+    readImage: ['deployer*', { image: 'not an image' }],
+    checkRegistryLogin: ['deployer*', { registry: 'not a registry' }],
     removeImage: ['deployer*', {}],
     pruneImages: ['deployer*', { nodeRefs: ['none-such'] }],
     updateCluster: ['admin', {}],

@@ -72,7 +72,8 @@ export function execWorld(
   const run = (): Promise<RunningProgram> => Promise.resolve(program);
   const programs: Programs = { run, attach: run, readFiles: run, writeFiles: run };
   const view = viewOf({ containers: [container('running')] });
-  const serve = execHandler({ nodeId: 'n1', programs, tasks: () => [view], clock });
+  const runtime = { kill: () => Promise.resolve() };
+  const serve = execHandler({ nodeId: 'n1', programs, runtime, tasks: () => [view], clock });
   const hub = {
     expect: () => {
       const opened = (async () => {

@@ -14,7 +14,7 @@ import { findTask } from './tasks.ts';
 const newline = 0x0a;
 const tailMax = 0xffff_ffff;
 
-function optionsOf({ query }: DockerRequest): LogOptions {
+export function optionsOf({ query }: DockerRequest): LogOptions {
   if (!query.flag('stdout') && !query.flag('stderr'))
     throw badRequest('Bad parameters: you must choose at least one stream');
   const tail = query.text('tail') === 'all' ? undefined : query.integer('tail');
@@ -28,7 +28,7 @@ function optionsOf({ query }: DockerRequest): LogOptions {
 }
 
 /** The lines of a chunk, each with the prefix, and with its newline if it has one. */
-function* linesOf(chunk: LogChunk, prefix: string): Generator<Uint8Array> {
+export function* linesOf(chunk: LogChunk, prefix: string): Generator<Uint8Array> {
   const { line: bytes, isContinued, hasNoNewline } = chunk;
   const head = Buffer.from(prefix);
   let start = 0;

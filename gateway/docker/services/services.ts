@@ -2,6 +2,7 @@
 import { listServices } from '#client/lists';
 import { ControlService } from '#proto';
 import type { Service } from '#proto';
+import { isRunJob } from '../containers/container.ts';
 import { empty, json } from '../http/reply.ts';
 import type { Routes } from '../http/route.ts';
 import { networksById } from '../objects/network-json.ts';
@@ -24,6 +25,7 @@ export const serviceRoutes: Routes = {
     const shown = services.filter(
       (one) =>
         !one.isRemoving &&
+        !isRunJob(one) &&
         filters.prefix('id', one.id) &&
         filters.prefix('name', one.spec?.name ?? '') &&
         filters.labels('label', one.spec?.labels ?? {}) &&

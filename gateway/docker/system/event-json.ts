@@ -1,6 +1,6 @@
 /** The events of the cluster as Docker's. A task appears as its container. */
 import type { ClusterEvent } from '#spec/events/describe';
-import { containerIdOf } from '../containers/ids.ts';
+import { containerIdOf, runLabel } from '../containers/ids.ts';
 import type { Filters } from '../http/filters.ts';
 
 type Attributes = Readonly<Record<string, string>>;
@@ -43,15 +43,19 @@ export function dockerEvent(event: ClusterEvent, labels: Attributes): DockerEven
   const Action = containerAction(event);
   if (Action === undefined) return undefined;
   const { image = '', exitCode } = attributes;
-  const name = `${attributes['name'] ?? ''}.${id}`;
-  const Attributes = {
-    ...labels,
+  const { [runLabel]: run, ...own } = labels;
+  const name = run === undefined ? `${attributes['name'] ?? ''}.${id}` : event.serviceName;
+  const ofTask = {
     'com.docker.swarm.node.id': event.nodeId,
     'com.docker.swarm.service.id': event.serviceId,
     'com.docker.swarm.service.name': event.serviceName,
     'com.docker.swarm.task': '',
     'com.docker.swarm.task.id': id,
     'com.docker.swarm.task.name': name,
+  };
+  const Attributes = {
+    ...own,
+    ...(run === undefined ? ofTask : {}),
     ...(Action === 'die' && exitCode !== undefined ? { exitCode } : {}),
     image,
     name,
@@ -59,7 +63,7 @@ export function dockerEvent(event: ClusterEvent, labels: Attributes): DockerEven
   return {
     Type: 'container',
     Action,
-    Actor: { ID: containerIdOf(id), Attributes },
+    Actor: { ID: containerIdOf(run === undefined ? id : event.serviceId), Attributes },
     scope: 'local',
   };
 }

@@ -26,7 +26,13 @@ import { findNode } from '../../objects/refs.ts';
 
 type ImageHandlers = Pick<
   ControlHandlers,
-  'loadImage' | 'findImageLayers' | 'pullImage' | 'listImages' | 'removeImage' | 'pruneImages'
+  | 'loadImage'
+  | 'findImageLayers'
+  | 'pullImage'
+  | 'listImages'
+  | 'readImage'
+  | 'removeImage'
+  | 'pruneImages'
 >;
 
 /** How long to wait for a node's response, ms. */
@@ -149,6 +155,23 @@ export function imageHandlers(options: ControlOptions): ImageHandlers {
         }),
       );
       return ListImagesResponse.create({ nodes });
+    },
+
+    async *readImage(readImage, { signal }) {
+      validateImage('image', readImage.image);
+      const [node] = await nodesOf([readImage.nodeRef], signal);
+      signal.throwIfAborted();
+      const exchange = options.work.request(node?.id ?? '', { kind: 'readImage', readImage });
+      const cancel = (): void =>
+        exchange.cancel(new ClusterError('CANCELLED', 'the call has ended'));
+      signal.addEventListener('abort', cancel, { once: true });
+      try {
+        for await (const answer of exchange.answers)
+          if (answer.kind === 'imagePart') yield answer.imagePart;
+      } finally {
+        signal.removeEventListener('abort', cancel);
+        exchange.cancel();
+      }
     },
 
     async removeImage(request: RemoveImageRequest, context) {

@@ -17,7 +17,7 @@ import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 type RegistryLoginHandlers = Pick<
   ControlHandlers,
-  'loginRegistry' | 'logoutRegistry' | 'listRegistryLogins'
+  'loginRegistry' | 'checkRegistryLogin' | 'logoutRegistry' | 'listRegistryLogins'
 >;
 
 /** Time limit for one node to verify credentials. */
@@ -37,6 +37,13 @@ export function registryLoginHandlers(options: ControlOptions): RegistryLoginHan
       const nodeHostname = request.skipCheck ? '' : await check(options, login, context.signal);
       await store.update((tx) => storeLogin(tx, login));
       log.info('registry credentials stored', { registry });
+      return LoginRegistryResponse.create({ registry, nodeHostname });
+    },
+
+    async checkRegistryLogin(request, context) {
+      const registry = registryOf(request.registry);
+      const login = RegistryLogin.create({ registry, auth: checkedAuth(request.auth) });
+      const nodeHostname = await check(options, login, context.signal);
       return LoginRegistryResponse.create({ registry, nodeHostname });
     },
 

@@ -79,8 +79,8 @@ export function execHandlers(options: ControlOptions): Pick<ControlHandlers, 'ex
     async openExec({ start = ExecStart.create(), streamId, managerId }, { signal }) {
       await store.readBarrier(signal);
       const { task, node } = store.view((tx) => {
-        const isAttach = start.action?.kind === 'attach';
-        const found = isAttach ? findTask(tx, start.ref) : runningTask(tx, start.ref);
+        const isOfTask = start.action?.kind === 'attach' || start.action?.kind === 'signal';
+        const found = isOfTask ? findTask(tx, start.ref) : runningTask(tx, start.ref);
         return { task: found, node: tx.get('node', found.nodeId) };
       });
       options.confinement?.requireExec(task);

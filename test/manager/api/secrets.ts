@@ -162,6 +162,8 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   resolveImage: { image: 'r.example/web:1', auth, isLoadedOnly: true },
   pullImage: { image: 'r.example/web:1', auth },
   listImages: {},
+  readImage: undefined,
+  checkRegistryLogin: { registry: 'r.example', auth },
   removeImage: { image: 'r.example/web:1' },
   pruneImages: {},
   removeSecret: { ref: 'db' },

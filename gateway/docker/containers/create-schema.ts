@@ -1,0 +1,89 @@
+/** The body of `POST /containers/create`. `struct` refuses every other field by name, unless it has its zero value. */
+import * as v from 'valibot';
+import { integer, struct } from '../http/schema.ts';
+import { textMap } from '../specs/schema.ts';
+import { consoleSize } from './exec.ts';
+
+const [flag, text] = [v.boolean(), v.string()];
+const texts = v.array(text);
+/** Docker takes one string for a list of one. */
+const command = v.union([
+  texts,
+  v.pipe(
+    text,
+    v.transform((one) => (one === '' ? [] : [one])),
+  ),
+]);
+/** It is checked as a part of a service's spec. */
+const asInService = v.unknown();
+const keys = v.record(text, v.unknown());
+
+const hostConfig = struct({
+  AutoRemove: flag,
+  Binds: texts,
+  Mounts: v.array(asInService),
+  Tmpfs: textMap,
+  NetworkMode: text,
+  PortBindings: v.record(text, v.nullable(v.array(struct({ HostIp: text, HostPort: text })))),
+  PublishAllPorts: flag,
+  RestartPolicy: struct({ Name: text, MaximumRetryCount: integer() }),
+  LogConfig: struct({ Type: text, Config: textMap }),
+  ConsoleSize: consoleSize,
+  CapAdd: texts,
+  CapDrop: texts,
+  Dns: texts,
+  DnsOptions: texts,
+  DnsSearch: texts,
+  ExtraHosts: texts,
+  GroupAdd: texts,
+  Init: flag,
+  Isolation: text,
+  OomScoreAdj: asInService,
+  Privileged: flag,
+  ReadonlyRootfs: flag,
+  SecurityOpt: texts,
+  Sysctls: textMap,
+  Ulimits: asInService,
+  Devices: v.array(struct({ PathOnHost: text, PathInContainer: text, CgroupPermissions: text })),
+  Memory: integer(),
+  MemoryReservation: integer(),
+  MemorySwap: integer(-1),
+  MemorySwappiness: integer(-1),
+  NanoCpus: integer(),
+  PidsLimit: integer(-1),
+  ShmSize: integer(),
+  // The client writes this file.
+  ContainerIDFile: text,
+});
+
+const endpoint = struct({
+  Aliases: texts,
+  IPAMConfig: struct({ IPv4Address: text }),
+});
+
+export const createSchema = struct({
+  Image: text,
+  Cmd: command,
+  Entrypoint: command,
+  Env: texts,
+  Labels: textMap,
+  Hostname: text,
+  User: text,
+  WorkingDir: text,
+  Tty: flag,
+  OpenStdin: flag,
+  StdinOnce: flag,
+  AttachStdin: flag,
+  AttachStdout: flag,
+  AttachStderr: flag,
+  ExposedPorts: keys,
+  Volumes: keys,
+  Healthcheck: asInService,
+  StopSignal: text,
+  StopTimeout: integer(0, 1e6),
+  NetworkDisabled: flag,
+  HostConfig: hostConfig,
+  NetworkingConfig: struct({ EndpointsConfig: v.record(text, v.nullable(endpoint)) }),
+});
+
+export type CreateBody = v.InferOutput<typeof createSchema>;

@@ -1,0 +1,128 @@
+/** Finds containers by Docker's rules, and follows their changes. */
+import { listServices, listTasks } from '#client/lists';
+import { isTransient, reconnectDelayMs, reconnectMax } from '#client/reconnect';
+import { hasCode, sleep } from '#lib';
+import { ControlService, WatchEventKind } from '#proto';
+import type { Service, Task } from '#proto';
+import { badRequest, conflict, notFound } from '../http/errors.ts';
+import type { DockerRequest } from '../http/route.ts';
+import { containerOfJob, containerOfTask, containersOf, hasContainer } from './container.ts';
+import { isRunJob, mayBeOfRunJob, stateOf } from './container.ts';
+import type { Container } from './container.ts';
+import { objectIdOf } from './ids.ts';
+
+type Caller = Pick<DockerRequest, 'connection'>;
+
+export async function ifFound<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (hasCode(error, 'NOT_FOUND')) return undefined;
+    throw error;
+  }
+}
+
+export async function listContainers({ connection }: Caller): Promise<readonly Container[]> {
+  const [{ services }, tasks] = await Promise.all([
+    listServices(connection),
+    listTasks(connection, { includeHistory: true }),
+  ]);
+  return containersOf(services, tasks);
+}
+
+/** `ref`: the whole id or name. */
+async function byJob({ connection }: Caller, ref: string): Promise<Container | undefined> {
+  const { service } = (await ifFound(connection.call(ControlService.getService, { ref }))) ?? {};
+  if (service === undefined || service.isRemoving || !isRunJob(service)) return undefined;
+  if (service.id !== ref && service.spec?.name !== ref) return undefined;
+  const tasks = await ifFound(
+    listTasks(connection, { serviceRef: service.id, includeHistory: true }),
+  );
+  return tasks && containerOfJob(service, tasks);
+}
+
+async function byTask(caller: Caller, ref: string): Promise<Container | undefined> {
+  const { task } = (await ifFound(caller.connection.call(ControlService.getTask, { ref }))) ?? {};
+  if (task === undefined || !hasContainer(task)) return undefined;
+  const job = mayBeOfRunJob(task) ? await byJob(caller, task.serviceId) : undefined;
+  return job ?? containerOfTask(task);
+}
+
+async function lookUp(caller: Caller, ref: string): Promise<Container | undefined> {
+  const id = objectIdOf(ref);
+  if (id !== undefined) return (await byTask(caller, id)) ?? (await byJob(caller, id));
+  if (!/^\w[\w.-]{0,254}$/.test(ref)) return undefined;
+  // SERVICE.SLOT.TASK, or the name of a task, SERVICE.SLOT.
+  if (ref.includes('.')) return byTask(caller, /^.+\..+\.(\w{25})$/.exec(ref)?.[1] ?? ref);
+  const named = await byJob(caller, ref).catch((error: unknown) => {
+    // It is also the beginning of several services' ids.
+    if (!hasCode(error, 'INVALID_ARGUMENT')) throw error;
+  });
+  if (named?.name === ref) return named;
+  if (!/^[0-9a-f]+$/.test(ref)) return undefined;
+  const matches = (await listContainers(caller)).filter((one) => one.id.startsWith(ref));
+  if (matches.length > 1) throw badRequest(`multiple IDs found with provided prefix: ${ref}`);
+  return matches[0];
+}
+
+export async function findContainer(request: DockerRequest): Promise<Container> {
+  const found = await lookUp(request, request.ref.replace(/^\//, ''));
+  if (found === undefined) throw notFound(`No such container: ${request.ref}`);
+  return found;
+}
+
+export type RunningContainer = Container & { readonly task: Task };
+
+export const isRunning = (container: Container): container is RunningContainer =>
+  stateOf(container) === 'running';
+
+export async function findRunning(request: DockerRequest): Promise<RunningContainer> {
+  const container = await findContainer(request);
+  if (isRunning(container)) return container;
+  throw conflict(`container ${container.id} is not running`);
+}
+
+/** The container now, and after each change of its service. Ends when it has been removed. */
+export async function* watchContainer(
+  { connection, clock, signal }: Pick<DockerRequest, 'connection' | 'clock' | 'signal'>,
+  { serviceId, job: isJob, task: own }: Container,
+): AsyncGenerator<Container, undefined> {
+  for (let tries = 0; ; tries++) {
+    const tasks = new Map<string, Task>();
+    let job: Service | undefined;
+    try {
+      const changes = connection.stream(ControlService.watch, { serviceRef: serviceId }, signal);
+      for await (const { events, hasMore } of changes) {
+        tries = 0;
+        for (const { kind, object } of events) {
+          const isRemoved = kind === WatchEventKind.REMOVE;
+          if (object?.kind === 'service') job = isRemoved ? undefined : object.service;
+          // The end of a job's task stays known while the job is being removed.
+          else if (object?.kind === 'task' && isRemoved && !isJob) tasks.delete(object.task.id);
+          else if (object?.kind === 'task' && !isRemoved) tasks.set(object.task.id, object.task);
+        }
+        if (hasMore) continue;
+        const task = tasks.get(own?.id ?? '');
+        const now = isJob
+          ? job && containerOfJob(job, [...tasks.values()])
+          : task && containerOfTask(task);
+        if (now === undefined) return undefined;
+        yield now;
+      }
+    } catch (error) {
+      if (hasCode(error, 'NOT_FOUND')) return undefined;
+      if (!isTransient(error) || signal.aborted || tries >= reconnectMax) throw error;
+    }
+    await sleep(clock, reconnectDelayMs, signal);
+  }
+}
+
+/** Undefined if the container is removed first. */
+export async function untilContainer(
+  context: Parameters<typeof watchContainer>[0],
+  container: Container,
+  test: (now: Container) => boolean,
+): Promise<Container | undefined> {
+  for await (const now of watchContainer(context, container)) if (test(now)) return now;
+  return undefined;
+}

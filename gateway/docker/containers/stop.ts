@@ -1,0 +1,187 @@
+/** `docker stop`, `kill`, `wait`, `rm` and `container prune`. As in Swarm, a service replaces a task that has been stopped. */
+import { hasCode, messageOf } from '#lib';
+import type { Ms } from '#lib';
+import { ControlService } from '#proto';
+import { endingWith } from '../connections.ts';
+import { badRequest, conflict, unlessRefused, unsupported } from '../http/errors.ts';
+import { empty, json, jsonLines } from '../http/reply.ts';
+import type { Reply } from '../http/reply.ts';
+import type { DockerRequest, Routes } from '../http/route.ts';
+import { isPruned, untilMsOf } from '../objects/prune-filters.ts';
+import { stopGracePeriodMs } from '../specs/names.ts';
+import { labelsOf } from './container-json.ts';
+import { exitCodeOf, hasRunFlag, isUnstarted, stateOf, statusOf } from './container.ts';
+import type { Container } from './container.ts';
+import { findContainer, findRunning, ifFound, isRunning, listContainers } from './find.ts';
+import { untilContainer, watchContainer } from './find.ts';
+import type { RunningContainer } from './find.ts';
+import { runSilently, startIn } from './programs.ts';
+import type { Attachments } from './sessions.ts';
+
+const killMsMax: Ms = 30_000;
+const graceMsMax: Ms = 24 * 3_600_000;
+/** By their numbers on Linux, from 1. */
+const signalNames =
+  'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS'.split(
+    ' ',
+  );
+
+/** Undefined if the query has none. */
+function signalOf({ query }: DockerRequest): string | undefined {
+  const text = query.text('signal');
+  if (text === '') return undefined;
+  const name = signalNames[Number(text) - 1] ?? text.toUpperCase().replace(/^SIG/, '');
+  if (signalNames.includes(name)) return `SIG${name}`;
+  throw badRequest(`invalid signal: ${text}`);
+}
+
+/** An empty name is the container's stop signal. */
+async function send({ detached }: DockerRequest, container: RunningContainer, name: string) {
+  await runSilently(detached, startIn(container, { kind: 'signal', signal: { name } }));
+}
+
+/** Whether the process has ended in time. It goes on if the client leaves, so that a stop is completed. */
+async function hasEnded({ detached, clock }: DockerRequest, container: Container, withinMs: Ms) {
+  const late = new AbortController();
+  const timer = clock.after(withinMs, () => late.abort());
+  const { signal } = late;
+  const pid = statusOf(container)?.pid;
+  // A node that is cut off starts it again by itself.
+  const isOver = (now: Container): boolean => !isRunning(now) || statusOf(now)?.pid !== pid;
+  try {
+    const context = { connection: endingWith(detached, signal), clock, signal };
+    await untilContainer(context, container, isOver);
+    return true;
+  } catch (error) {
+    if (signal.aborted) return false;
+    throw error;
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** Sends the signal, and SIGKILL after `graceMs`. */
+async function stop(
+  request: DockerRequest,
+  container: RunningContainer,
+  name: string,
+  graceMs: Ms,
+) {
+  const steps = [[name, graceMs] as const, ['SIGKILL', killMsMax] as const];
+  for (const [signal, withinMs] of name === 'SIGKILL' ? steps.slice(1) : steps) {
+    try {
+      await send(request, container, signal);
+    } catch (error) {
+      // It has ended in the meantime.
+      if (!hasCode(error, 'FAILED_PRECONDITION') && !hasCode(error, 'NOT_FOUND')) throw error;
+    }
+    if (await hasEnded(request, container, withinMs)) return;
+  }
+  throw conflict(`container ${container.id} has not ended after SIGKILL: see 'docker node ls'`);
+}
+
+const removeJob = ({ connection }: DockerRequest, { serviceId }: Container): Promise<unknown> =>
+  ifFound(connection.call(ControlService.removeService, { ref: serviceId }));
+
+/** So that its name is free when the answer arrives. */
+async function removeIfAsked(request: DockerRequest, container: Container): Promise<void> {
+  if (hasRunFlag(container, 'rm') && !container.main.isAttached)
+    await removeJob(request, container);
+}
+
+async function wait(request: DockerRequest, attachments: Attachments): Promise<Reply> {
+  const condition = request.query.text('condition') || 'not-running';
+  if (!['not-running', 'next-exit', 'removed'].includes(condition))
+    throw badRequest(`invalid condition: "${condition}"`);
+  const container = await findContainer(request);
+  const changes = watchContainer(request, container);
+  // Before the header, after which the client starts the container.
+  const { value: first } = await changes.next();
+  const isOver = (now: Container): boolean => {
+    if (now.job?.isRemoving === true && !isRunning(now)) return true;
+    if (condition === 'not-running' && isUnstarted(now)) return true;
+    if (stateOf(now) !== 'exited') return false;
+    if (condition === 'removed') return hasRunFlag(now, 'rm');
+    return condition === 'not-running' || stateOf(container) !== 'exited';
+  };
+  async function* result(): AsyncGenerator {
+    let last = first ?? container;
+    try {
+      if (first !== undefined && !isOver(first))
+        for await (last of changes) if (isOver(last)) break;
+      if (condition === 'removed' && hasRunFlag(last, 'rm')) {
+        await attachments.find(request, last.id)?.ended;
+        await unlessRefused(removeJob(request, last));
+      }
+      yield { StatusCode: isRunning(last) ? 137 : exitCodeOf(last), Error: null };
+    } catch (error) {
+      yield { StatusCode: 125, Error: { Message: messageOf(error) } };
+    } finally {
+      await changes.return(undefined);
+    }
+  }
+  return jsonLines(result());
+}
+
+export const stopRoutes = (attachments: Attachments): Routes => ({
+  async 'POST /containers/{ref}/stop'(request) {
+    const [name = '', seconds] = [signalOf(request), request.query.integer('t')];
+    const container = await findContainer(request);
+    if (!isRunning(container)) {
+      if (stateOf(container) === 'exited' || isUnstarted(container)) return empty(304);
+      throw conflict(`container ${container.id} is starting: try again, or use 'docker rm -f'`);
+    }
+    const own = container.main.stopGracePeriodMs ?? stopGracePeriodMs;
+    const graceMs = seconds === undefined ? own : seconds < 0 ? graceMsMax : seconds * 1000;
+    await stop(request, container, name, Math.min(graceMs, graceMsMax));
+    await removeIfAsked(request, container);
+    return empty(204);
+  },
+
+  async 'POST /containers/{ref}/kill'(request) {
+    const name = signalOf(request) ?? 'SIGKILL';
+    const container = await findRunning(request);
+    if (name === 'SIGKILL') {
+      await stop(request, container, name, 0);
+      await removeIfAsked(request, container);
+    } else await send(request, container, name);
+    return empty(204);
+  },
+
+  'POST /containers/{ref}/wait': (request) => wait(request, attachments),
+
+  async 'DELETE /containers/{ref}'(request) {
+    if (request.query.flag('link')) throw unsupported('links', 'use a network');
+    const container = await findContainer(request);
+    if (isRunning(container)) {
+      if (!request.query.flag('force'))
+        throw conflict(
+          `cannot remove container "/${container.name}": container is running: stop the container before removing or force remove`,
+        );
+      // Removing a job stops its task too, also where no signal arrives.
+      await stop(request, container, 'SIGKILL', 0).catch((error: unknown) => {
+        if (container.job === undefined) throw error;
+      });
+    } else if (container.job === undefined)
+      throw unsupported(
+        'removing the ended task of a service',
+        "the cluster removes it, see 'docker swarm update --task-history-limit'",
+      );
+    if (container.job !== undefined) await removeJob(request, container);
+    return empty(204);
+  },
+
+  async 'POST /containers/prune'(request) {
+    const filters = request.query.filters(['label', 'label!', 'until']);
+    const untilMs = untilMsOf(filters, request.clock.now());
+    const ended = (await listContainers(request)).filter(
+      (one) =>
+        one.job !== undefined &&
+        (stateOf(one) === 'exited' || isUnstarted(one)) &&
+        one.createdAtMs < untilMs &&
+        isPruned(filters, labelsOf(one)),
+    );
+    for (const container of ended) await removeJob(request, container);
+    return json({ ContainersDeleted: ended.map(({ id }) => id), SpaceReclaimed: 0 });
+  },
+});
