@@ -9,7 +9,8 @@ import { systemRandom } from '#lib/random-io';
 import { ArchiveReader, planArchive, viewOf } from '#archive/images-io';
 import { archiveAs, archiveStyles } from '#test/_support/archive-styles';
 import { MemoryBlobs } from '#test/_support/tiny-registry';
-import { buildImage, ociArchive } from '../../../scripts/image-archive.ts';
+import { packImage, partsOfImage } from '#archive/images/pack-image-io';
+import { blobOf, buildImage, descriptorOf, ociArchive } from '../../../scripts/image-archive.ts';
 import type { BuiltImage, LayerEntry } from '../../../scripts/image-archive.ts';
 
 const file = (path: string, content: string): LayerEntry => ({ kind: 'file', path, content });
@@ -267,4 +268,26 @@ test('a damaged archive is either loaded or rejected as IMAGE_INVALID', async (t
     { numRuns: 60 },
   );
   t.pass();
+});
+
+test('a saved image is loaded with its digest, also if its index has other platforms', async (t) => {
+  const { manifest, config, layers } = await image([], 'x'.repeat(200_000));
+  const platform = { os: 'linux', architecture: 'amd64' };
+  const other = { ...descriptorOf(blobOf(manifest.mediaType, '{}')), platform: { os: 'windows' } };
+  const manifests = [other, { ...descriptorOf(manifest), platform }];
+  const index = blobOf('application/vnd.oci.image.index.v1+json', JSON.stringify({ manifests }));
+  const save = async (stored: readonly (typeof index)[]): Promise<Uint8Array> => {
+    const read = (digest: string): AsyncIterable<Uint8Array> =>
+      pieces(stored.find((one) => one.digest === digest)?.bytes ?? new Uint8Array(1));
+    const saved = { name: 'docker.io/library/web:1', target: descriptorOf(index), platform, read };
+    return Buffer.concat(await Array.fromAsync(packImage(saved, await partsOfImage(saved))));
+  };
+  const { plan, blobs } = await load(await save([index, manifest, config, ...layers]));
+  t.like(plan.images, [{ name: 'docker.io/library/web:1', target: { digest: index.digest } }]);
+  t.deepEqual(
+    plan.documents.map(({ digest }) => digest),
+    [index, manifest, config].map(({ digest }) => digest),
+  );
+  t.true(layers.every(({ digest }) => blobs.blobs.has(digest)));
+  await t.throwsAsync(save([index, manifest, config]), undefined, 'a layer is cut short');
 });
