@@ -1,5 +1,6 @@
 /** Tasks as containers, and images, with Docker's clients against three complete daemons. */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -273,6 +274,47 @@ test.serial('long: dockerode pulls, reads, saves, tags, loads and removes images
   await lab.tsctl(['image', 'save', '-o', join(folder, 'same.tar'), 'app:1']);
   t.true(read('same.tar').equals(read('app.tar')));
   t.regex(await lab.tsctl(['image', 'tag', 'app:1', 'app:3']), /host2: +app:3: loaded/);
+});
+
+test.serial('long: a created container has its terminal, its signals and its events', async (t) => {
+  t.timeout(300_000);
+  const client = await docker.dockerode();
+  const filters = JSON.stringify({ container: ['shell'], event: ['die'] });
+  const events = await docker.open(`GET /events?filters=${filters}`);
+  t.teardown(() => events.destroy());
+  const shell = await client.createContainer({
+    name: 'shell',
+    Image: 'web:1',
+    Cmd: ['size'],
+    Tty: true,
+  });
+  const output = text(await shell.attach({ stream: true, stdout: true }));
+  await shell.resize({ h: 30, w: 100 });
+  await shell.start();
+  t.is(await output, '100x30');
+  const [line] = (await once(events, 'data')) as [Buffer];
+  t.like(JSON.parse(String(line)), { Actor: { ID: shell.id, Attributes: { name: 'shell' } } });
+  await shell.remove({ force: true });
+
+  const signals: string[] = [];
+  for (const runtime of runtimes()) {
+    const kill = runtime.kill.bind(runtime);
+    runtime.kill = (id, name, signal) => {
+      if (runtime.planOf(id)?.args[0] === 'signalled') signals.push(name);
+      return kill(id, name, signal);
+    };
+  }
+  const fields = { Cmd: ['signalled'], Env: ['SIM_STOP_AFTER_MS=never'], StopSignal: 'SIGQUIT' };
+  const daemon = await client.createContainer({ Image: 'web:1', ...fields });
+  await daemon.start();
+  await daemon.kill({ signal: '1' });
+  await t.throwsAsync(daemon.kill({ signal: 'NONE' }), { message: /400.*invalid signal/ });
+  await daemon.stop({ t: 0 });
+  t.deepEqual(signals, ['SIGHUP', 'SIGQUIT', 'SIGKILL']);
+  await daemon.remove();
+  await text(await client.pull('unused:1'));
+  const { SpaceReclaimed } = await client.pruneImages({ filters: { dangling: ['false'] } });
+  t.true(SpaceReclaimed > 0 && runtimes().every(({ images }) => !images.has('unused:1')));
 });
 
 for (const cli of cliVersions)
