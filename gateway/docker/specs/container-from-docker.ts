@@ -69,7 +69,10 @@ function mountOf(mount: DockerMount): Mount {
 
 function fileOf(field: string, file: DockerFile | undefined, id = '', name = ''): FileReference {
   if (file === undefined)
-    throw unsupportedField(`${at}.${field} without File`, 'add File with the name in the container');
+    throw unsupportedField(
+      `${at}.${field} without File`,
+      'add File with the name in the container',
+    );
   const owner = (key: 'UID' | 'GID'): number => {
     if (/^\d{0,10}$/.test(file[key] ?? '')) return Number(file[key] ?? '');
     throw badRequest(`invalid value for ${at}.${field}.File.${key}: expected a number`);

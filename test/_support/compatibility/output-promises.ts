@@ -48,7 +48,7 @@ const others: ReadonlySet<string> = new Set([
 const isMethod = (value: unknown): value is Method<unknown, unknown> =>
   typeof value === 'object' && value !== null && 'path' in value && 'responseStream' in value;
 
-function fullDaemon(turn: number): FakeDaemon {
+function fullDaemon(turn: number, path: string): FakeDaemon {
   const daemon = new FakeDaemon();
   const services = Object.entries(proto).filter(([name]) => name.endsWith('Service'));
   for (const method of services.flatMap(([, service]) => Object.values(service)).filter(isMethod))
@@ -57,7 +57,17 @@ function fullDaemon(turn: number): FakeDaemon {
       // No next page.
       return 'nextAfterId' in answer ? { ...answer, nextAfterId: '' } : answer;
     });
+  if (['tsctl image inspect', 'tsctl image history'].includes(path)) answerImage(daemon, turn);
   return daemon;
+}
+
+/** These commands need a node without an error, and parse the image's config. */
+function answerImage(daemon: FakeDaemon, turn: number): void {
+  const { listImages, readImage } = proto.ControlService;
+  const { nodes } = fullMessage(listImages.response, turn) as proto.ListImagesResponse;
+  daemon.on(listImages, () => ({ nodes: nodes.map((node) => ({ ...node, error: '' })) }));
+  const config = Buffer.from(JSON.stringify({ rootfs: { diff_ids: [anyText] } }));
+  daemon.on(readImage, () => readImage.response.create({ config, layerBytes: [1] }));
 }
 
 const context: Required<Context> = {
@@ -100,7 +110,7 @@ const runIn =
     const operands = operandsOf[path] ?? command.registeredArguments.map(() => anyText);
     const words = [...path.split(' ').slice(1), ...operands, ...(flagsOf[path] ?? [])];
     const args = [...words, '--format', format];
-    const { out, err } = await tsctl(fullDaemon(turn), args, { parts });
+    const { out, err } = await tsctl(fullDaemon(turn, path), args, { parts });
     if (out === '') throw new Error(`${path} --format ${format} printed nothing: ${err}`);
     return out;
   };
