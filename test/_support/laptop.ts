@@ -53,6 +53,7 @@ export class Laptop {
     const script = [
       'mount --bind "$0/ssh_config" /etc/ssh/ssh_config',
       'mount -t tmpfs tmpfs /run',
+      'ip link set lo up',
       'echo ready',
       // Ends with the test process.
       'exec cat',
