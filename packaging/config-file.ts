@@ -3,6 +3,7 @@ import { documentedOptions } from '#daemon/options/options';
 
 /** Values for options without a default. */
 const examples: Readonly<Record<string, string>> = {
+  'docker-socket': '/var/run/docker.sock',
   'oci-runtime': 'crun',
   'task-subnet': '10.200.0.0/16',
   'node-generic-resource': '[gpu=2]',
