@@ -67,7 +67,7 @@ function answerImage(daemon: FakeDaemon, turn: number): void {
   const { nodes } = fullMessage(listImages.response, turn) as proto.ListImagesResponse;
   daemon.on(listImages, () => ({ nodes: nodes.map((node) => ({ ...node, error: '' })) }));
   const config = Buffer.from(JSON.stringify({ rootfs: { diff_ids: [anyText] } }));
-  daemon.on(readImage, () => readImage.response.create({ config, layerBytes: [1] }));
+  daemon.on(readImage, () => [readImage.response.create({ config, layerBytes: [1] })]);
 }
 
 const context: Required<Context> = {
