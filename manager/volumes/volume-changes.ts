@@ -57,7 +57,12 @@ function keepCopies(volume: Volume, nowMs: Ms): Volume {
 /** An epoch above that of every copy. */
 function unusedEpoch(volume: Volume, nodes: readonly Node[]): number {
   const held = nodes.map((node) => heldCopy(volume, node)?.epoch ?? 0);
-  return Math.max(volume.epoch, ...held) + (volume.search === undefined ? 2 : restoreEpochGap);
+  const highest = Math.max(volume.epoch, ...held);
+  if (volume.search === undefined) return highest + 2;
+  // The same backup may have been restored before. Its age keeps this epoch above those that were used then.
+  const { startedAtMs } = volume.search;
+  const ageSeconds = Math.floor((startedAtMs - (volume.meta?.createdAtMs || startedAtMs)) / 1000);
+  return Math.max(highest, ageSeconds) + restoreEpochGap;
 }
 
 /** The node creates an empty folder for the volume's next task. Without a node, that task chooses one. */
