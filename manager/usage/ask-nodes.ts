@@ -16,7 +16,8 @@ export interface NodeQuestion {
   take(answer: AgentAnswer): boolean;
 }
 
-const concurrentNodesMax = 64;
+/** An answer may begin with a TLS handshake, and those that arrive together stall the leader together. */
+const concurrentNodesMax = 16;
 const nodeTimeoutMs: Ms = 3_000;
 /** However many nodes are silent, no further request is sent after this time. */
 const totalTimeoutMs: Ms = 9_000;
