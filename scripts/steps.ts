@@ -28,6 +28,7 @@ export interface RunResult {
 export interface RunOptions {
   /** Called for each line of output. */
   readonly onLine?: (line: string) => void;
+  readonly onSpawn?: (pid: number) => void;
   readonly env?: Readonly<Record<string, string>>;
   /** Default: the project directory. */
   readonly cwd?: string;
@@ -48,6 +49,7 @@ export function run(argv: readonly string[], options: RunOptions = {}): Promise<
       env: { ...process.env, ...options.env, PATH: `${bin}:${process.env['PATH'] ?? ''}` },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
+    if (child.pid !== undefined) options.onSpawn?.(child.pid);
     const silence = options.silence && new SilenceWatch(child, options.silence);
     const chunks: string[] = [];
     for (const stream of [child.stdout, child.stderr]) {

@@ -10,6 +10,7 @@ import { AvaOutput } from './ava-output.ts';
 import type { TestCounts } from './ava-output.ts';
 import { runChecks } from './check.ts';
 import { planE2e } from './e2e-plan.ts';
+import { runAtLowPriority, waitAtNormalPriority } from './low-priority.ts';
 import { releases } from './released-commit.ts';
 import { node, project, requireNode, run, secondsSince, tool } from './steps.ts';
 
@@ -47,16 +48,6 @@ const timesFile = join(project, 'build/test-times.log');
 const slowestCount = 15;
 
 /**
- * The simulation has its own clock, so it can run alongside the other tests, which often wait. It runs in its own
- * session, because the kernel divides CPU time among sessions first, and exits with this process.
- */
-const lowPriority = [
-  ...['setpriv', '--pdeathsig', 'TERM', 'setsid', 'sh', '-c'],
-  '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"',
-  'sh',
-];
-
-/**
  * Longer than any test is silent. ava's own timeout does not catch every file that hangs, because tests can extend it.
  */
 const silence = { interruptAfterMs: 12 * 60_000, killAfterMs: 30_000 } as const;
@@ -85,7 +76,7 @@ async function checks(): Promise<TestCounts> {
 }
 
 interface AvaOptions {
-  readonly priority?: readonly string[];
+  readonly isLowPriority?: boolean;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -93,16 +84,16 @@ interface AvaOptions {
 async function ava(
   name: string,
   args: readonly string[],
-  { priority = [], env = {} }: AvaOptions = {},
+  { isLowPriority = false, env = {} }: AvaOptions = {},
 ): Promise<TestCounts> {
   const file = createWriteStream(join(project, `build/${name}.log`));
   const reader = new AvaOutput();
   // Hundreds of test files load the same modules: cache the compiled code.
   const cache = { NODE_COMPILE_CACHE: join(project, 'build/compile-cache') };
-  const { code } = await run([...priority, node, tool('ava'), ...args], {
+  const { code } = await (isLowPriority ? runAtLowPriority : run)([node, tool('ava'), ...args], {
     env: { NO_COLOR: '1', TEST_TIMES: timesFile, ...cache, ...env },
     // At low priority, a process is silent for as long as others need the CPUs.
-    ...(priority.length === 0 ? { silence } : {}),
+    ...(isLowPriority ? {} : { silence }),
     onLine: (line) => {
       file.write(`${line}\n`);
       if (reader.read(line)) console.log(line);
@@ -118,7 +109,7 @@ async function ava(
 async function worlds(first: number, count: number, flags: readonly string[]): Promise<TestCounts> {
   let passed = 0;
   const seeds = ['--seed', String(first), '--seeds', String(count), ...flags];
-  const { code } = await run([...lowPriority, node, 'test/sim/run.ts', ...seeds], {
+  const { code } = await runAtLowPriority([node, 'test/sim/run.ts', ...seeds], {
     onLine: (line) => {
       console.log(line);
       if (/ seeds passed/.test(line)) passed++;
@@ -129,9 +120,10 @@ async function worlds(first: number, count: number, flags: readonly string[]): P
   return { passed, failed: 1 };
 }
 
+/** It has its own clock, so it can run alongside the other tests, which often wait. */
 async function simulation(): Promise<TestCounts> {
   const args = ['--timeout', '30m', ...withoutLong, 'test/sim/*.ts'];
-  const tests = ava('sim', args, { priority: lowPriority });
+  const tests = ava('sim', args, { isLowPriority: true });
   // Seeds that the tests do not use. The worlds with managers of two versions run only here.
   return sum(await Promise.all([tests, worlds(201, 2, ['--once', '--jobs', '1'])]));
 }
@@ -163,7 +155,7 @@ async function longTests(): Promise<TestCounts> {
   const units = await ava('long', [...concurrently, ...files], { env });
   const hosts = await onRealHosts(async ({ parallel, alone, upgrade }) => {
     const counts = [await ava('long-e2e', [...e2eConfig, ...concurrently, ...parallel])];
-    await background;
+    await waitAtNormalPriority(background);
     counts.push(await ava('long-e2e-alone', [...e2eConfig, ...alone], { env }));
     for (const release of releases.map((commit) => commit.slice(0, 7))) {
       const options = { env: { ...env, RELEASE: release } };
@@ -211,7 +203,7 @@ writeFileSync(timesFile, '');
 const simulated = names.includes('sim') ? [runPart('sim')] : [];
 const counts: TestCounts[] = [];
 for (const name of names.filter((one) => one !== 'sim')) counts.push(await runPart(name));
-const total = sum([...counts, ...(await Promise.all(simulated))]);
+const total = sum([...counts, ...(await waitAtNormalPriority(Promise.all(simulated)))]);
 printSlowestFiles();
 console.log(`test: finished in ${secondsSince(startedAt)}`);
 for (const line of details) console.log(line);
