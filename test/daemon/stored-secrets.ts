@@ -13,14 +13,16 @@ import type { TestDaemon } from '#test/_support/test-daemon';
 
 const secret = 'PASSWORD=correct-horse';
 
-async function filesWith(directory: string, text: string): Promise<readonly string[]> {
-  const found: string[] = [];
-  for (const entry of await readdir(directory, { withFileTypes: true, recursive: true })) {
-    const path = join(entry.parentPath, entry.name);
-    if (entry.isFile() && (await readFile(path)).includes(text)) found.push(path);
-  }
-  return found;
-}
+/** A file of a running daemon may disappear while it is being replaced: then all are read again. */
+const filesWith = (directory: string, text: string): Promise<readonly string[]> =>
+  poll('all files are read', async () => {
+    const found: string[] = [];
+    for (const entry of await readdir(directory, { withFileTypes: true, recursive: true })) {
+      const path = join(entry.parentPath, entry.name);
+      if (entry.isFile() && (await readFile(path)).includes(text)) found.push(path);
+    }
+    return found;
+  });
 
 const runningOn = async (manager: TestDaemon, nodeId: string): Promise<readonly string[]> => {
   const { tasks } = await manager.call(ControlService.listTasks, ListTasksRequest.create());
