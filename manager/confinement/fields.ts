@@ -118,7 +118,8 @@ function ulimitNeed({ name, hard }: Ulimit): Found {
 function mountAccess(mount: Mount): Found {
   const { kind, source } = mount;
   if (kind === MountKind.BIND) return onNode(`the bind mount of ${quoted(source)}`, 'use a volume');
-  return kind !== MountKind.TMPFS && source !== '' && { kind: 'volume', mount };
+  const isOwn = kind === MountKind.TMPFS || kind === MountKind.SCRATCH;
+  return !isOwn && source !== '' && { kind: 'volume', mount };
 }
 
 const defaultBridge = onStacks(
@@ -227,7 +228,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   ),
 
   // The host name and the host entries are written to the task's own files.
-  fields(proto.TaskSpec, 'forceUpdate hostname hosts isAtMostOne', {
+  fields(proto.TaskSpec, 'forceUpdate hostname hosts isAtMostOne fsGroup isPidShared', {
     networks: (networks) => networks.length === 0 && defaultBridge,
     placement: (placement) => ({ kind: 'placement', placement }),
   }),
@@ -287,8 +288,9 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   }),
   fields(
     proto.Mount,
-    // Content is copied without following links.
-    'target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared',
+    // Content is copied, and a subpath is opened, without following links.
+    `target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared subpath
+     isInMemory`,
     {
       source: (_, mount) => mountAccess(mount),
       // Another container could replace the file with a link, which the runtime would follow on the node.

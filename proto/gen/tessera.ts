@@ -523,6 +523,7 @@ export const MountKind = {
   VOLUME: 1,
   TMPFS: 2,
   CLUSTER: 3,
+  SCRATCH: 4,
 } as const;
 export type MountKind = (typeof MountKind)[keyof typeof MountKind];
 export const MountKindNames: Readonly<Record<number, string>> = {
@@ -530,6 +531,7 @@ export const MountKindNames: Readonly<Record<number, string>> = {
   1: 'VOLUME',
   2: 'TMPFS',
   3: 'CLUSTER',
+  4: 'SCRATCH',
 };
 
 
@@ -25236,6 +25238,8 @@ export interface TaskSpec {
   readonly dns?: DnsConfig | undefined;
   readonly hosts: readonly string[];
   readonly isAtMostOne: boolean;
+  readonly fsGroup?: number | undefined;
+  readonly isPidShared: boolean;
 }
 export const TaskSpec: MessageCodec<TaskSpec> = {
   typeName: 'tessera.v1.TaskSpec',
@@ -25251,9 +25255,11 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     { name: 'dns', number: 9, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsConfig as MessageCodec<never> },
     { name: 'hosts', number: 10, type: 'string', shape: 'list' },
     { name: 'isAtMostOne', number: 20, type: 'bool', shape: 'one' },
+    { name: 'fsGroup', number: 370, type: 'uint32', shape: 'one' },
+    { name: 'isPidShared', number: 371, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, ...init };
+    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, ...init };
   },
   write(m, w) {
     for (const v of m.containers) ContainerSpec.write(v, w.uint32(10).fork()).ldelim();
@@ -25267,6 +25273,8 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     if (m.dns !== undefined) DnsConfig.write(m.dns, w.uint32(74).fork()).ldelim();
     for (const v of m.hosts) w.uint32(82).string(v);
     if (m.isAtMostOne !== false) w.uint32(160).bool(m.isAtMostOne);
+    if (m.fsGroup !== undefined) w.uint32(2960).uint32(m.fsGroup);
+    if (m.isPidShared !== false) w.uint32(2968).bool(m.isPidShared);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25311,6 +25319,12 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
           break;
         case 20:
           m.isAtMostOne = r.bool();
+          break;
+        case 370:
+          m.fsGroup = r.uint32();
+          break;
+        case 371:
+          m.isPidShared = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26270,6 +26284,8 @@ export interface Mount {
   readonly content: string;
   readonly file: string;
   readonly isShared: boolean;
+  readonly subpath: string;
+  readonly isInMemory: boolean;
 }
 export const Mount: MessageCodec<Mount> = {
   typeName: 'tessera.v1.Mount',
@@ -26285,9 +26301,11 @@ export const Mount: MessageCodec<Mount> = {
     { name: 'content', number: 20, type: 'string', shape: 'one' },
     { name: 'file', number: 21, type: 'string', shape: 'one' },
     { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
+    { name: 'subpath', number: 370, type: 'string', shape: 'one' },
+    { name: 'isInMemory', number: 371, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, ...init };
+    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, subpath: '', isInMemory: false, ...init };
   },
   write(m, w) {
     if (m.kind !== 0) w.uint32(8).int32(m.kind);
@@ -26301,6 +26319,8 @@ export const Mount: MessageCodec<Mount> = {
     if (m.content !== '') w.uint32(162).string(m.content);
     if (m.file !== '') w.uint32(170).string(m.file);
     if (m.isShared !== false) w.uint32(320).bool(m.isShared);
+    if (m.subpath !== '') w.uint32(2962).string(m.subpath);
+    if (m.isInMemory !== false) w.uint32(2968).bool(m.isInMemory);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26345,6 +26365,12 @@ export const Mount: MessageCodec<Mount> = {
           break;
         case 40:
           m.isShared = r.bool();
+          break;
+        case 370:
+          m.subpath = r.string();
+          break;
+        case 371:
+          m.isInMemory = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
