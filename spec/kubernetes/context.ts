@@ -13,8 +13,18 @@ export interface KubernetesObject {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
+interface Labelled {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** What the cluster has, and manifests may refer to without containing it. */
+export type Existing = Readonly<Record<'secrets' | 'configs' | 'volumes', readonly Labelled[]>>;
+
 export interface Context {
   readonly stack: string;
+  /** Undefined without a cluster. */
+  readonly existing: Existing | undefined;
   /** All objects are in this one. */
   readonly namespace: string;
   /** The objects of these kinds, sorted by name. Hooks and tests are among them. */

@@ -2,6 +2,7 @@
 import { StackSpec } from '#proto';
 import type { ServiceSpec } from '#proto';
 import type { ConvertedStack } from '../compose/convert/stack-spec.ts';
+import type { Existing } from './context.ts';
 
 export interface Manifest {
   /** As messages name it. For a chart, the template's path. */
@@ -14,6 +15,8 @@ export interface ManifestOptions {
   readonly stack: string;
   /** Unset = the one that the objects name, or `default`. */
   readonly namespace?: string | undefined;
+  /** Unset without a cluster. */
+  readonly existing?: Existing | undefined;
   /** Converts workloads that are bound to a role, although there is no Kubernetes API for them to call. */
   readonly ignoresRoles?: boolean;
   /** For a chart: the values that make a template render nothing, such as `rbac.create=false`. Asked only for refusals. */
