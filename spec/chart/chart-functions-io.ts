@@ -71,11 +71,25 @@ export interface ChartEnvironment {
   readonly nameOf?: NameOf;
 }
 
+/** What a chart's templates render. */
+export type ChartFormat = 'compose' | 'kubernetes';
+
+/**
+ * Answers `lookup` with an object as Kubernetes' API has it, such as a Secret with `data` in base64, or with
+ * `{ items: [...] }` if `name` is empty. Undefined: there is none. If it throws, rendering fails.
+ */
+export type Lookup = (
+  query: Readonly<Record<'apiVersion' | 'kind' | 'namespace' | 'name', string>>,
+) => Readonly<Record<string, unknown>> | undefined;
+
 export interface ChartTemplateOptions
   extends Omit<TemplateSetOptions, 'functions'>,
     ChartEnvironment {
   /** Gets the messages of `required` and `fail`, which then do not abort rendering. */
   readonly onRefusal?: (message: string) => void;
+  /** Default: `compose`. */
+  readonly format?: ChartFormat;
+  readonly lookup?: Lookup | undefined;
 }
 
 /** Templates with these functions, `include` and `tpl`. */
@@ -92,6 +106,10 @@ export function chartTemplates(options: ChartTemplateOptions = {}): TemplateSet 
         return '';
       }
     };
+  const lookup: TemplateFunction = (...args) => {
+    const [apiVersion = '', kind = '', namespace = '', name = ''] = args.map((one) => text(one));
+    return structuredClone(options.lookup?.({ apiVersion, kind, namespace, name }) ?? {});
+  };
   const templates: TemplateSet = new TemplateSet({
     noValue: '',
     ...options,
@@ -99,6 +117,7 @@ export function chartTemplates(options: ChartTemplateOptions = {}): TemplateSet 
       ...unavailableFunctions(nameOf),
       ...functions,
       ...withArities(options.functions ?? {}),
+      ...(options.format === 'kubernetes' && { lookup: withArity(4, lookup) }),
       include: withArity(2, (name, data) => templates.include(text(name), data)),
       required: withArity(2, lenient('required')),
       fail: withArity(1, lenient('fail')),

@@ -1,4 +1,4 @@
-/** Renders the templates of a chart and its dependencies to Compose documents. */
+/** Renders the templates of a chart and its dependencies to Compose documents or Kubernetes manifests. */
 import { ClusterError } from '#lib';
 import { chartTemplates } from './chart-functions-io.ts';
 import { textOfFile } from './chart.ts';
@@ -7,7 +7,7 @@ import type { ResolvedChart } from './resolve-values.ts';
 import { templateData } from './template-data.ts';
 import type { Release } from './template-data.ts';
 import type { Values } from './values.ts';
-import type { ChartEnvironment } from './chart-functions-io.ts';
+import type { ChartEnvironment, ChartFormat, Lookup } from './chart-functions-io.ts';
 
 export interface RenderedFile {
   /** E.g. `web/templates/compose.yaml`. */
@@ -22,11 +22,15 @@ export interface ChartFolder {
 }
 
 export interface RenderedChart {
+  readonly format: ChartFormat;
+  /** One for each template that renders something. Kubernetes: all of them, with hooks and tests, exactly as rendered. */
   readonly documents: readonly RenderedFile[];
-  /** Non-YAML templates that documents refer to, as in `file: ./nginx.conf`. */
+  /** Kubernetes: the files in the `crds` folders, which are not templates. */
+  readonly crds: readonly RenderedFile[];
+  /** Compose: non-YAML templates that documents refer to, as in `file: ./nginx.conf`. */
   readonly files: readonly RenderedFile[];
   readonly folders: readonly ChartFolder[];
-  /** Services from templates/tests, which `chart test` runs. */
+  /** Compose: services from templates/tests, which `chart test` runs. */
   readonly tests: readonly RenderedFile[];
   /** Rendered NOTES.txt; empty if there is none. */
   readonly notes: string;
@@ -35,6 +39,8 @@ export interface RenderedChart {
 export interface RenderOptions extends ChartEnvironment {
   /** For linting: receives the messages of `required` and `fail`, which otherwise abort rendering. */
   readonly onRefusal?: (message: string) => void;
+  /** Without it, `lookup` finds nothing, as in `helm template`. */
+  readonly lookup?: Lookup | undefined;
 }
 
 interface ChartTemplate {
@@ -103,7 +109,94 @@ const isBlank = (text: string): boolean =>
  */
 const escaped = (text: string): string => text.replaceAll('$', '$$$$');
 
-/** INVALID_ARGUMENT for errors in templates, with file and line. */
+const isYaml = ({ path }: RenderedFile): boolean => /\.ya?ml$/.test(path);
+
+const isNotes = ({ path }: RenderedFile): boolean => path.endsWith('/NOTES.txt');
+
+/** The rendered templates, without partials and the notes of dependencies. */
+function renderFiles(
+  resolved: ResolvedChart,
+  release: Release,
+  options: RenderOptions,
+  format: ChartFormat,
+): readonly RenderedFile[] {
+  const values = structuredClone(resolved.values);
+  const data = templateData(resolved, values, release, format, true);
+  const all = templatesOf(resolved, data, resolved.name, true);
+  const templates = chartTemplates({ ...options, format, limits });
+  const ordered = inOrder(all);
+  for (const { path, text } of ordered) templates.add(path, text);
+  const texts = new Map(
+    ordered
+      .filter((one) => !isPartial(one.path) && (one.isRoot || !isNotes(one)))
+      .map(({ path, data: own, basePath }) => {
+        const template = { Name: path, BasePath: basePath };
+        return [path, templates.render(path, { ...own, Template: template })] as const;
+      }),
+  );
+  return all.flatMap(({ path }) => {
+    const text = texts.get(path);
+    return text === undefined ? [] : [{ path, text }];
+  });
+}
+
+const notesOf = (files: readonly RenderedFile[]): string =>
+  files.find(({ path }) => path.endsWith('/templates/NOTES.txt'))?.text.trim() ?? '';
+
+function composeChart(
+  files: readonly RenderedFile[],
+  folders: readonly ChartFolder[],
+): RenderedChart {
+  const documents = files
+    .filter((one) => isYaml(one) && !isBlank(one.text))
+    .map(({ path, text }) => ({ path, text: escaped(text) }));
+  const isTest = ({ path }: RenderedFile): boolean => path.includes('/templates/tests/');
+  return {
+    format: 'compose',
+    documents: documents.filter((one) => !isTest(one)),
+    crds: [],
+    tests: documents.filter(isTest),
+    files: files.filter((one) => !isYaml(one)),
+    folders,
+    notes: notesOf(files),
+  };
+}
+
+function kubernetesChart(
+  files: readonly RenderedFile[],
+  folders: readonly ChartFolder[],
+): RenderedChart {
+  const crds = folders.flatMap(({ path, files: own }) =>
+    [...own.keys()]
+      .filter((name) => /^crds\/.*\.(?:ya?ml|json)$/.test(name))
+      .map((name) => ({
+        path: `${path}/${name}`,
+        text: textOfFile(own, name, `${path}/${name}`) ?? '',
+      })),
+  );
+  const documents = files.filter((one) => !isNotes(one) && one.text.trim() !== '');
+  const notes = notesOf(files);
+  return { format: 'kubernetes', documents, crds, tests: [], files: [], folders, notes };
+}
+
+/** A Compose file has neither key at its top level. */
+const isManifest = ({ path, text }: RenderedFile): boolean =>
+  /\.(?:ya?ml|json)$/.test(path) &&
+  /^[ {]*"?apiVersion"?:/m.test(text) &&
+  /(?:^|[{,]) *"?kind"?:/m.test(text);
+
+const anyTemplateHas = (folders: readonly ChartFolder[], pattern: RegExp): boolean =>
+  folders.some(({ files }) =>
+    [...files].some(
+      ([name, bytes]) =>
+        name.startsWith('templates/') && pattern.test(new TextDecoder().decode(bytes)),
+    ),
+  );
+
+/**
+ * INVALID_ARGUMENT for errors in templates, with file and line. Nothing in Chart.yaml says which format a chart has,
+ * so unless its templates are plainly Compose, it is rendered as Helm would, and what comes out decides.
+ */
 export function renderChart(
   resolved: ResolvedChart,
   release: Release,
@@ -114,34 +207,16 @@ export function renderChart(
       'INVALID_ARGUMENT',
       `${resolved.name} is a library chart and cannot be installed: use it as a dependency`,
     );
-  const values = structuredClone(resolved.values);
-  const data = templateData(resolved, values, release, true);
-  const all = templatesOf(resolved, data, resolved.name, true);
-  const templates = chartTemplates({ ...options, limits });
-  const ordered = inOrder(all);
-  for (const { path, text } of ordered) templates.add(path, text);
-  const texts = new Map(
-    ordered
-      .filter(({ path, isRoot }) => !isPartial(path) && (isRoot || !path.endsWith('/NOTES.txt')))
-      .map(({ path, data: own, basePath }) => {
-        const template = { Name: path, BasePath: basePath };
-        return [path, templates.render(path, { ...own, Template: template })] as const;
-      }),
-  );
-  const files = all.flatMap(({ path }) => {
-    const text = texts.get(path);
-    return text === undefined ? [] : [{ path, text }];
-  });
-  const isYaml = ({ path }: RenderedFile): boolean => /\.ya?ml$/.test(path);
-  const documents = files
-    .filter((one) => isYaml(one) && !isBlank(one.text))
-    .map(({ path, text }) => ({ path, text: escaped(text) }));
-  const isTest = ({ path }: RenderedFile): boolean => path.includes('/templates/tests/');
-  return {
-    documents: documents.filter((one) => !isTest(one)),
-    tests: documents.filter(isTest),
-    files: files.filter((one) => !isYaml(one)),
-    folders: foldersOf(resolved, resolved.name),
-    notes: files.find(({ path }) => path.endsWith('/templates/NOTES.txt'))?.text.trim() ?? '',
-  };
+  const folders = foldersOf(resolved, resolved.name);
+  const hasKinds = anyTemplateHas(folders, /^kind:/m);
+  if (hasKinds || !anyTemplateHas(folders, /^services:/m)) {
+    const rendered = kubernetesChart(
+      renderFiles(resolved, release, options, 'kubernetes'),
+      folders,
+    );
+    const { documents } = rendered;
+    const isCompose = documents.some((one) => isYaml(one) && /^services:/m.test(one.text));
+    if (!isCompose && (hasKinds || documents.some(isManifest))) return rendered;
+  }
+  return composeChart(renderFiles(resolved, release, options, 'compose'), folders);
 }

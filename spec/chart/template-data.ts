@@ -1,6 +1,7 @@
 /** The built-in objects of chart templates: `.Values`, `.Release`, `.Chart`, `.Files`, `.Template` and others. */
 import { decodeText, version } from '#lib';
 import { globExpression, put, toYaml } from './chart-functions-io.ts';
+import type { ChartFormat } from './chart-functions-io.ts';
 import { TemplateObject } from '../template/index.ts';
 import type { ChartFiles, ChartMetadata } from './chart.ts';
 import type { ResolvedChart } from './resolve-values.ts';
@@ -8,6 +9,8 @@ import type { Values } from './values.ts';
 
 export interface Release {
   readonly name: string;
+  /** `.Release.Namespace`. Default: `default`. */
+  readonly namespace?: string | undefined;
   readonly revision: number;
   readonly isUpgrade: boolean;
 }
@@ -87,6 +90,7 @@ export function templateData(
   { chart, name, charts }: ResolvedChart,
   values: Values,
   release: Release,
+  format: ChartFormat,
   isRoot: boolean,
 ): Values {
   return {
@@ -94,8 +98,8 @@ export function templateData(
     Chart: chartObject(chart.metadata, name, isRoot),
     Release: {
       Name: release.name,
-      Namespace: 'default',
-      Service: 'Tessera',
+      Namespace: release.namespace ?? 'default',
+      Service: format === 'compose' ? 'Tessera' : 'Helm',
       Revision: release.revision,
       IsInstall: !release.isUpgrade,
       IsUpgrade: release.isUpgrade,
@@ -105,7 +109,7 @@ export function templateData(
     Subcharts: Object.fromEntries(
       charts.map((one) => [
         one.name,
-        templateData(one, (values[one.name] ?? {}) as Values, release, false),
+        templateData(one, (values[one.name] ?? {}) as Values, release, format, false),
       ]),
     ),
   };
