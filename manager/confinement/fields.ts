@@ -255,7 +255,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     proto.ContainerSpec,
     // The agent drops the labels that it or containerd would interpret.
     `name command args env labels workingDirectory user groups isReadOnly capabilityDrop stopSignal tty
-     hasInit isAttached isSidecar`,
+     hasInit isAttached isSidecar expandsVariables`,
     {
       image: (name) => ({ kind: 'image', name }),
       secrets: (files) => files.map((file) => ({ kind: 'secret', file })),
@@ -276,12 +276,12 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     },
   ),
   fields(proto.RegistryAuth, 'username password identityToken'),
-  fields(proto.FileReference, 'target uid gid mode', {}, 'source name'),
+  fields(proto.FileReference, 'target uid gid mode env', {}, 'source name'),
   fields(proto.Ulimit, 'soft', { hard: (_, ulimit) => ulimitNeed(ulimit) }, 'name'),
   fields(proto.DeviceMapping, 'target access', {
     source: (source) => onNode(`--device ${quoted(source)}`),
   }),
-  fields(proto.SecurityOptions, 'noNewPrivileges', {
+  fields(proto.SecurityOptions, 'noNewPrivileges isNonRoot', {
     isSeccompUnconfined: (isSet) => isSet && onNode('--security-opt seccomp=unconfined'),
     apparmorProfile: (name) => name !== '' && onNode(`--security-opt apparmor=${name}`),
     areSystemPathsUnconfined: (isSet) => isSet && onNode('--security-opt systempaths=unconfined'),
@@ -304,7 +304,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.LifecycleHook, 'command user workingDirectory env'),
   fields(
     proto.HealthCheck,
-    'tcpPort isDisabled intervalMs timeoutMs startPeriodMs startIntervalMs retries',
+    'tcpPort isDisabled intervalMs timeoutMs startPeriodMs startIntervalMs retries initialDelayMs successes',
   ),
   fields(proto.HealthCommand, 'args isShell'),
   fields(proto.HttpHealthTest, 'port path isHttps headers'),

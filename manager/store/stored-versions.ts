@@ -90,6 +90,13 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Credential.kind=SESSION': 5,
   'Credential.kind=LOGIN_LINK': 5,
   'ServiceSpec.dockerNotes': 5,
+  'FileReference.env': 5,
+  'ContainerSpec.expandsVariables': 5,
+  'ContainerSpec.startup': 5,
+  'ContainerSpec.resources': 5,
+  'HealthCheck.initialDelayMs': 5,
+  'HealthCheck.successes': 5,
+  'SecurityOptions.isNonRoot': 5,
   'ServiceSpec.autoscale': 5,
   'Service.autoscaleStatus': 5,
 };

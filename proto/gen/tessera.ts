@@ -25371,6 +25371,9 @@ export interface ContainerSpec {
   readonly isSidecar: boolean;
   readonly postStart: readonly LifecycleHook[];
   readonly preStop: readonly LifecycleHook[];
+  readonly expandsVariables: boolean;
+  readonly startup?: HealthCheck | undefined;
+  readonly resources?: ResourceRequirements | undefined;
 }
 export const ContainerSpec: MessageCodec<ContainerSpec> = {
   typeName: 'tessera.v1.ContainerSpec',
@@ -25407,9 +25410,12 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     { name: 'isSidecar', number: 86, type: 'bool', shape: 'one' },
     { name: 'postStart', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => LifecycleHook as MessageCodec<never> },
     { name: 'preStop', number: 91, type: 'object', shape: 'list', message: (): MessageCodec<never> => LifecycleHook as MessageCodec<never> },
+    { name: 'expandsVariables', number: 350, type: 'bool', shape: 'one' },
+    { name: 'startup', number: 351, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthCheck as MessageCodec<never> },
+    { name: 'resources', number: 352, type: 'object', shape: 'one', message: (): MessageCodec<never> => ResourceRequirements as MessageCodec<never> },
   ],
   create(init) {
-    return { name: '', image: '', command: [], args: [], env: [], labels: {}, workingDirectory: '', user: '', groups: [], mounts: [], isReadOnly: false, capabilityAdd: [], capabilityDrop: [], stopSignal: '', tty: false, sysctls: {}, hasInit: false, ulimits: [], oomScoreAdj: 0, isPrivileged: false, devices: [], secrets: [], configs: [], isAttached: false, isSidecar: false, postStart: [], preStop: [], ...init };
+    return { name: '', image: '', command: [], args: [], env: [], labels: {}, workingDirectory: '', user: '', groups: [], mounts: [], isReadOnly: false, capabilityAdd: [], capabilityDrop: [], stopSignal: '', tty: false, sysctls: {}, hasInit: false, ulimits: [], oomScoreAdj: 0, isPrivileged: false, devices: [], secrets: [], configs: [], isAttached: false, isSidecar: false, postStart: [], preStop: [], expandsVariables: false, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -25454,6 +25460,9 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     if (m.isSidecar !== false) w.uint32(688).bool(m.isSidecar);
     for (const v of m.postStart) LifecycleHook.write(v, w.uint32(722).fork()).ldelim();
     for (const v of m.preStop) LifecycleHook.write(v, w.uint32(730).fork()).ldelim();
+    if (m.expandsVariables !== false) w.uint32(2800).bool(m.expandsVariables);
+    if (m.startup !== undefined) HealthCheck.write(m.startup, w.uint32(2810).fork()).ldelim();
+    if (m.resources !== undefined) ResourceRequirements.write(m.resources, w.uint32(2818).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25562,6 +25571,15 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
         case 91:
           m.preStop.push(LifecycleHook.read(r, r.uint32() + r.pos));
           break;
+        case 350:
+          m.expandsVariables = r.bool();
+          break;
+        case 351:
+          m.startup = HealthCheck.read(r, r.uint32() + r.pos);
+          break;
+        case 352:
+          m.resources = ResourceRequirements.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25639,6 +25657,7 @@ export interface FileReference {
   readonly uid: number;
   readonly gid: number;
   readonly mode?: number | undefined;
+  readonly env: string;
 }
 export const FileReference: MessageCodec<FileReference> = {
   typeName: 'tessera.v1.FileReference',
@@ -25649,9 +25668,10 @@ export const FileReference: MessageCodec<FileReference> = {
     { name: 'uid', number: 4, type: 'uint32', shape: 'one' },
     { name: 'gid', number: 5, type: 'uint32', shape: 'one' },
     { name: 'mode', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'env', number: 350, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { source: '', name: '', target: '', uid: 0, gid: 0, ...init };
+    return { source: '', name: '', target: '', uid: 0, gid: 0, env: '', ...init };
   },
   write(m, w) {
     if (m.source !== '') w.uint32(10).string(m.source);
@@ -25660,6 +25680,7 @@ export const FileReference: MessageCodec<FileReference> = {
     if (m.uid !== 0) w.uint32(32).uint32(m.uid);
     if (m.gid !== 0) w.uint32(40).uint32(m.gid);
     if (m.mode !== undefined) w.uint32(48).uint32(m.mode);
+    if (m.env !== '') w.uint32(2802).string(m.env);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25690,6 +25711,9 @@ export const FileReference: MessageCodec<FileReference> = {
         case 6:
           m.mode = r.uint32();
           break;
+        case 350:
+          m.env = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25708,6 +25732,8 @@ export interface HealthCheck {
   readonly startPeriodMs?: number | undefined;
   readonly startIntervalMs?: number | undefined;
   readonly retries?: number | undefined;
+  readonly initialDelayMs?: number | undefined;
+  readonly successes?: number | undefined;
   readonly test?:
     | { readonly kind: 'command'; readonly command: HealthCommand }
     | { readonly kind: 'http'; readonly http: HttpHealthTest }
@@ -25729,6 +25755,8 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
     { name: 'startPeriodMs', number: 12, type: 'uint64', shape: 'one' },
     { name: 'startIntervalMs', number: 13, type: 'uint64', shape: 'one' },
     { name: 'retries', number: 14, type: 'uint32', shape: 'one' },
+    { name: 'initialDelayMs', number: 350, type: 'uint64', shape: 'one' },
+    { name: 'successes', number: 351, type: 'uint32', shape: 'one' },
   ],
   create(init) {
     return { ...init };
@@ -25739,6 +25767,8 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
     if (m.startPeriodMs !== undefined) w.uint32(96).uint64(safe(m.startPeriodMs, 'startPeriodMs'));
     if (m.startIntervalMs !== undefined) w.uint32(104).uint64(safe(m.startIntervalMs, 'startIntervalMs'));
     if (m.retries !== undefined) w.uint32(112).uint32(m.retries);
+    if (m.initialDelayMs !== undefined) w.uint32(2800).uint64(safe(m.initialDelayMs, 'initialDelayMs'));
+    if (m.successes !== undefined) w.uint32(2808).uint32(m.successes);
     switch (m.test?.kind) {
       case 'command':
         HealthCommand.write(m.test.command, w.uint32(10).fork()).ldelim();
@@ -25797,6 +25827,12 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
           break;
         case 14:
           m.retries = r.uint32();
+          break;
+        case 350:
+          m.initialDelayMs = toSafe(r.uint64(), 'initialDelayMs');
+          break;
+        case 351:
+          m.successes = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25965,6 +26001,7 @@ export interface SecurityOptions {
   readonly isSeccompUnconfined: boolean;
   readonly apparmorProfile: string;
   readonly areSystemPathsUnconfined: boolean;
+  readonly isNonRoot: boolean;
 }
 export const SecurityOptions: MessageCodec<SecurityOptions> = {
   typeName: 'tessera.v1.SecurityOptions',
@@ -25973,15 +26010,17 @@ export const SecurityOptions: MessageCodec<SecurityOptions> = {
     { name: 'isSeccompUnconfined', number: 2, type: 'bool', shape: 'one' },
     { name: 'apparmorProfile', number: 3, type: 'string', shape: 'one' },
     { name: 'areSystemPathsUnconfined', number: 4, type: 'bool', shape: 'one' },
+    { name: 'isNonRoot', number: 350, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { noNewPrivileges: false, isSeccompUnconfined: false, apparmorProfile: '', areSystemPathsUnconfined: false, ...init };
+    return { noNewPrivileges: false, isSeccompUnconfined: false, apparmorProfile: '', areSystemPathsUnconfined: false, isNonRoot: false, ...init };
   },
   write(m, w) {
     if (m.noNewPrivileges !== false) w.uint32(8).bool(m.noNewPrivileges);
     if (m.isSeccompUnconfined !== false) w.uint32(16).bool(m.isSeccompUnconfined);
     if (m.apparmorProfile !== '') w.uint32(26).string(m.apparmorProfile);
     if (m.areSystemPathsUnconfined !== false) w.uint32(32).bool(m.areSystemPathsUnconfined);
+    if (m.isNonRoot !== false) w.uint32(2800).bool(m.isNonRoot);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26005,6 +26044,9 @@ export const SecurityOptions: MessageCodec<SecurityOptions> = {
           break;
         case 4:
           m.areSystemPathsUnconfined = r.bool();
+          break;
+        case 350:
+          m.isNonRoot = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -56,7 +56,7 @@ function stackSpec(stack: string, port: number, round: number): StackSpec {
   const { service, job, network, secret, config, volume } = namesIn(stack);
   const value = (what: string): string => `${stack}-value-${what}-${round}`;
   const check = (test: HealthCheck['test']) => HealthCheck.create({ test });
-  const file = (source: string) => [{ source, name: '', target: '', uid: 0, gid: 0 }];
+  const file = (source: string) => [{ source, name: '', target: '', uid: 0, gid: 0, env: '' }];
   const container = ContainerSpec.create({
     image: `registry.example/${stack}:1`,
     command: [value('command')],
@@ -447,7 +447,7 @@ test('conflicts with hidden objects are refused without naming them', async (t) 
   await create('createVolume', { name: 'shop_open', labels });
   const container = ContainerSpec.create({
     image: 'busybox',
-    secrets: [{ source: 'shop_open', name: '', target: '', uid: 0, gid: 0 }],
+    secrets: [{ source: 'shop_open', name: '', target: '', uid: 0, gid: 0, env: '' }],
     mounts: [Mount.create({ kind: MountKind.CLUSTER, source: 'shop_open', target: '/open' })],
   });
   const networks = [{ network: 'shop_open', aliases: [], addresses: [] }];
