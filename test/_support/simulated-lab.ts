@@ -94,14 +94,25 @@ export class SimulatedLab {
     return this.running(hosts, service);
   }
 
-  /** Waits until exactly `count` containers of the service run on these hosts. */
+  /**
+   * Waits until exactly `count` containers of the service run on these hosts, and the manager knows it: until then it
+   * treats their tasks as unavailable, and no disruption budget protects them.
+   */
   awaitRunning(
     service: string,
     count: number,
     { hosts }: { readonly hosts?: readonly string[] } = {},
   ): Promise<RuntimeTask[]> {
     const look = (): RuntimeTask[] => this.runningOf(service, hosts);
-    return poll(`${count} containers of ${service} run`, () => look().length === count && look(), {
+    const reported = async (): Promise<RuntimeTask[] | false> => {
+      if (look().length !== count) return false;
+      if (count === 0) return [];
+      const known = (await this.tasks(service)).filter(({ status }) => status.state === 'RUNNING');
+      const isKnown = ({ id }: RuntimeTask): boolean => known.some((one) => id.startsWith(one.id));
+      const running = look();
+      return running.length === count && running.every(isKnown) && running;
+    };
+    return poll(`${count} containers of ${service} run`, reported, {
       describe: () => JSON.stringify(look()),
     });
   }
