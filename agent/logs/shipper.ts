@@ -55,7 +55,10 @@ export class Shipper {
       const offset = saved?.offsets[name] ?? (lastAtMs < sinceMs ? end : undefined);
       this.#offsets.set(name, offset ?? store.offsetSince(name, sinceMs));
     }
-    this.#run().catch(() => undefined);
+    this.#run().catch((error: unknown) => {
+      if (this.#abort.signal.aborted) return;
+      this.#setError(`sending has stopped, restart tesserad: ${messageOf(error)}`);
+    });
   }
 
   get status(): LogDrainStatus {

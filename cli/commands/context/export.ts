@@ -124,7 +124,9 @@ async function exportCertificate(
       },
     );
   } catch (error) {
-    await connection.call(ControlService.removeToken, { ref: id }).catch(() => undefined);
+    await connection.call(ControlService.removeToken, { ref: id }).catch(() => {
+      cli.terminal.err(`tsctl: warning: an unused token is left: run 'tsctl token rm ${name}'\n`);
+    });
     throw error;
   }
   cli.terminal.err(

@@ -348,6 +348,17 @@ test('each byte that a dead drain misses is counted, and a rejected batch is ski
   await poll('the next line', () => receiver.lines.at(-1) === 'good');
 });
 
+test('a drain whose sender fails unexpectedly reports it', async (t) => {
+  const node = new TestNode(t);
+  node.set({}, [aDrain({ createdAtMs: 0 })]);
+  node.files.readFrom = () => {
+    throw new RangeError('out of range');
+  };
+  await node.write('running', 'line\n');
+  const error = await poll('the error', () => node.logs.hello().drains[0]?.error || false);
+  t.is(error, 'sending has stopped, restart tesserad: out of range');
+});
+
 const aLine = (
   message: string | Uint8Array,
   stream: LogStream = LogStream.STDOUT,
