@@ -17,7 +17,7 @@ export function namePattern(source: string, serviceName: string): string | undef
   const pattern = source
     .replace(/\{\{ *\.Service\.Name *\}\}/g, serviceName)
     .replace(/\{\{ *\.Task\.Name *\}\}/g, `${serviceName}.*`)
-    .replace(/\{\{ *\.(?:Service\.ID|Task\.(?:Slot|ID)|Node\.(?:ID|Hostname)) *\}\}/g, '*')
+    .replace(/\{\{ *\.(?:Service\.ID|Task\.(?:Slot|Index|ID)|Node\.(?:ID|Hostname)) *\}\}/g, '*')
     .toLowerCase();
   return /^[\w.*-]+$/.test(pattern) && pattern.split('*').length - 1 <= wildcardsMax
     ? pattern

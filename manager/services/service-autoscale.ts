@@ -14,7 +14,7 @@ export function contestedMountOf(tx: ReadTransaction, { task }: ServiceSpec): Mo
   const isOnePerNode = task?.placement?.replicasMaxPerNode === 1;
   return unsharedMountsOf(task, sharedVolumesIn(tx)).find(
     ({ kind, source }) =>
-      !/\.Task\.Slot\b/.test(source) && (kind === MountKind.CLUSTER || !isOnePerNode),
+      !/\.Task\.(?:Slot|Index)\b/.test(source) && (kind === MountKind.CLUSTER || !isOnePerNode),
   );
 }
 

@@ -97,6 +97,10 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'HealthCheck.initialDelayMs': 5,
   'HealthCheck.successes': 5,
   'SecurityOptions.isNonRoot': 5,
+  'EndpointSpec.portMap': 5,
+  'EndpointSpec.dnsNames': 5,
+  'NetworkSpec.namespace': 5,
+  'TaskSpec.domainName': 5,
   'ServiceSpec.autoscale': 5,
   'Service.autoscaleStatus': 5,
 };

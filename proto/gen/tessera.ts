@@ -518,6 +518,21 @@ export const EndpointModeNames: Readonly<Record<number, string>> = {
 };
 
 
+export const DnsNameKind = {
+  VIP: 0,
+  HEADLESS: 1,
+  HEADLESS_ALL: 2,
+  EXTERNAL: 3,
+} as const;
+export type DnsNameKind = (typeof DnsNameKind)[keyof typeof DnsNameKind];
+export const DnsNameKindNames: Readonly<Record<number, string>> = {
+  0: 'VIP',
+  1: 'HEADLESS',
+  2: 'HEADLESS_ALL',
+  3: 'EXTERNAL',
+};
+
+
 export const MountKind = {
   BIND: 0,
   VOLUME: 1,
@@ -15879,6 +15894,9 @@ export interface NetworkService {
   readonly sessionAffinitySeconds: number;
   readonly allowFromIds: readonly string[];
   readonly routedPorts: readonly number[];
+  readonly portMap: readonly MappedPort[];
+  readonly dnsNames: readonly DnsName[];
+  readonly isGuest: boolean;
 }
 export const NetworkService: MessageCodec<NetworkService> = {
   typeName: 'tessera.v1.NetworkService',
@@ -15894,9 +15912,12 @@ export const NetworkService: MessageCodec<NetworkService> = {
     { name: 'sessionAffinitySeconds', number: 9, type: 'uint32', shape: 'one' },
     { name: 'allowFromIds', number: 10, type: 'string', shape: 'list' },
     { name: 'routedPorts', number: 11, type: 'uint32', shape: 'list' },
+    { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
+    { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
+    { name: 'isGuest', number: 332, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], ...init };
+    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], portMap: [], dnsNames: [], isGuest: false, ...init };
   },
   write(m, w) {
     if (m.networkId !== '') w.uint32(10).string(m.networkId);
@@ -15914,6 +15935,9 @@ export const NetworkService: MessageCodec<NetworkService> = {
       for (const v of m.routedPorts) w.uint32(v);
       w.ldelim();
     }
+    for (const v of m.portMap) MappedPort.write(v, w.uint32(2642).fork()).ldelim();
+    for (const v of m.dnsNames) DnsName.write(v, w.uint32(2650).fork()).ldelim();
+    if (m.isGuest !== false) w.uint32(2656).bool(m.isGuest);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15961,6 +15985,15 @@ export const NetworkService: MessageCodec<NetworkService> = {
             const stop = r.uint32() + r.pos;
             while (r.pos < stop) m.routedPorts.push(r.uint32());
           } else m.routedPorts.push(r.uint32());
+          break;
+        case 330:
+          m.portMap.push(MappedPort.read(r, r.uint32() + r.pos));
+          break;
+        case 331:
+          m.dnsNames.push(DnsName.read(r, r.uint32() + r.pos));
+          break;
+        case 332:
+          m.isGuest = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -22446,6 +22479,7 @@ export interface NetworkSpec {
   readonly isEncrypted: boolean;
   readonly isIsolated: boolean;
   readonly mtu: number;
+  readonly namespace: string;
 }
 export const NetworkSpec: MessageCodec<NetworkSpec> = {
   typeName: 'tessera.v1.NetworkSpec',
@@ -22460,9 +22494,10 @@ export const NetworkSpec: MessageCodec<NetworkSpec> = {
     { name: 'isEncrypted', number: 8, type: 'bool', shape: 'one' },
     { name: 'isIsolated', number: 9, type: 'bool', shape: 'one' },
     { name: 'mtu', number: 10, type: 'uint32', shape: 'one' },
+    { name: 'namespace', number: 330, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', labels: {}, driver: 0, subnets: [], isIpv6: false, isInternal: false, isAttachable: false, isEncrypted: false, isIsolated: false, mtu: 0, ...init };
+    return { name: '', labels: {}, driver: 0, subnets: [], isIpv6: false, isInternal: false, isAttachable: false, isEncrypted: false, isIsolated: false, mtu: 0, namespace: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -22480,6 +22515,7 @@ export const NetworkSpec: MessageCodec<NetworkSpec> = {
     if (m.isEncrypted !== false) w.uint32(64).bool(m.isEncrypted);
     if (m.isIsolated !== false) w.uint32(72).bool(m.isIsolated);
     if (m.mtu !== 0) w.uint32(80).uint32(m.mtu);
+    if (m.namespace !== '') w.uint32(2642).string(m.namespace);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22521,6 +22557,9 @@ export const NetworkSpec: MessageCodec<NetworkSpec> = {
           break;
         case 10:
           m.mtu = r.uint32();
+          break;
+        case 330:
+          m.namespace = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25074,6 +25113,8 @@ export interface EndpointSpec {
   readonly ports: readonly PortConfig[];
   readonly mode: EndpointMode;
   readonly sessionAffinitySeconds: number;
+  readonly portMap: readonly MappedPort[];
+  readonly dnsNames: readonly DnsName[];
 }
 export const EndpointSpec: MessageCodec<EndpointSpec> = {
   typeName: 'tessera.v1.EndpointSpec',
@@ -25081,14 +25122,18 @@ export const EndpointSpec: MessageCodec<EndpointSpec> = {
     { name: 'ports', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => PortConfig as MessageCodec<never> },
     { name: 'mode', number: 2, type: 'object', shape: 'one', names: EndpointModeNames },
     { name: 'sessionAffinitySeconds', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
+    { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
   ],
   create(init) {
-    return { ports: [], mode: 0, sessionAffinitySeconds: 0, ...init };
+    return { ports: [], mode: 0, sessionAffinitySeconds: 0, portMap: [], dnsNames: [], ...init };
   },
   write(m, w) {
     for (const v of m.ports) PortConfig.write(v, w.uint32(10).fork()).ldelim();
     if (m.mode !== 0) w.uint32(16).int32(m.mode);
     if (m.sessionAffinitySeconds !== 0) w.uint32(24).uint32(m.sessionAffinitySeconds);
+    for (const v of m.portMap) MappedPort.write(v, w.uint32(2642).fork()).ldelim();
+    for (const v of m.dnsNames) DnsName.write(v, w.uint32(2650).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25110,6 +25155,12 @@ export const EndpointSpec: MessageCodec<EndpointSpec> = {
         case 3:
           m.sessionAffinitySeconds = r.uint32();
           break;
+        case 330:
+          m.portMap.push(MappedPort.read(r, r.uint32() + r.pos));
+          break;
+        case 331:
+          m.dnsNames.push(DnsName.read(r, r.uint32() + r.pos));
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25119,6 +25170,122 @@ export const EndpointSpec: MessageCodec<EndpointSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return EndpointSpec.read(r, r.len);
+  },
+};
+
+export interface MappedPort {
+  readonly name: string;
+  readonly protocol: Protocol;
+  readonly port: number;
+  readonly targetPort: number;
+}
+export const MappedPort: MessageCodec<MappedPort> = {
+  typeName: 'tessera.v1.MappedPort',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'protocol', number: 2, type: 'object', shape: 'one', names: ProtocolNames },
+    { name: 'port', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'targetPort', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', protocol: 0, port: 0, targetPort: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.protocol !== 0) w.uint32(16).int32(m.protocol);
+    if (m.port !== 0) w.uint32(24).uint32(m.port);
+    if (m.targetPort !== 0) w.uint32(32).uint32(m.targetPort);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MappedPort.write, m);
+  },
+  read(r, end) {
+    const m = MappedPort.create() as Mutable<MappedPort>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.protocol = r.int32() as Protocol;
+          break;
+        case 3:
+          m.port = r.uint32();
+          break;
+        case 4:
+          m.targetPort = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MappedPort;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MappedPort.read(r, r.len);
+  },
+};
+
+export interface DnsName {
+  readonly name: string;
+  readonly kind: DnsNameKind;
+  readonly taskPrefix: string;
+  readonly target: string;
+}
+export const DnsName: MessageCodec<DnsName> = {
+  typeName: 'tessera.v1.DnsName',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'kind', number: 2, type: 'object', shape: 'one', names: DnsNameKindNames },
+    { name: 'taskPrefix', number: 3, type: 'string', shape: 'one' },
+    { name: 'target', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', kind: 0, taskPrefix: '', target: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.kind !== 0) w.uint32(16).int32(m.kind);
+    if (m.taskPrefix !== '') w.uint32(26).string(m.taskPrefix);
+    if (m.target !== '') w.uint32(34).string(m.target);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsName.write, m);
+  },
+  read(r, end) {
+    const m = DnsName.create() as Mutable<DnsName>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.kind = r.int32() as DnsNameKind;
+          break;
+        case 3:
+          m.taskPrefix = r.string();
+          break;
+        case 4:
+          m.target = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsName;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsName.read(r, r.len);
   },
 };
 
@@ -25240,6 +25407,7 @@ export interface TaskSpec {
   readonly isAtMostOne: boolean;
   readonly fsGroup?: number | undefined;
   readonly isPidShared: boolean;
+  readonly domainName: string;
 }
 export const TaskSpec: MessageCodec<TaskSpec> = {
   typeName: 'tessera.v1.TaskSpec',
@@ -25257,9 +25425,10 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     { name: 'isAtMostOne', number: 20, type: 'bool', shape: 'one' },
     { name: 'fsGroup', number: 370, type: 'uint32', shape: 'one' },
     { name: 'isPidShared', number: 371, type: 'bool', shape: 'one' },
+    { name: 'domainName', number: 330, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, ...init };
+    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, domainName: '', ...init };
   },
   write(m, w) {
     for (const v of m.containers) ContainerSpec.write(v, w.uint32(10).fork()).ldelim();
@@ -25275,6 +25444,7 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     if (m.isAtMostOne !== false) w.uint32(160).bool(m.isAtMostOne);
     if (m.fsGroup !== undefined) w.uint32(2960).uint32(m.fsGroup);
     if (m.isPidShared !== false) w.uint32(2968).bool(m.isPidShared);
+    if (m.domainName !== '') w.uint32(2642).string(m.domainName);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25325,6 +25495,9 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
           break;
         case 371:
           m.isPidShared = r.bool();
+          break;
+        case 330:
+          m.domainName = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -162,6 +162,7 @@ function filler(facts: TaskFacts): Fill {
 function dataOf(facts: TaskFacts): unknown {
   const { serviceId, serviceName, nodeId, taskId, platform } = facts;
   const slot = facts.slot === 0 ? nodeId : String(facts.slot);
+  const index = facts.slot === 0 ? nodeId : String(facts.slot - 1);
   return {
     Service: {
       ID: serviceId,
@@ -173,7 +174,7 @@ function dataOf(facts: TaskFacts): unknown {
       Hostname: facts.hostname,
       Platform: { Architecture: platform?.architecture ?? '', OS: platform?.os ?? '' },
     },
-    Task: { ID: taskId, Name: `${serviceName}.${slot}.${taskId}`, Slot: slot },
+    Task: { ID: taskId, Name: `${serviceName}.${slot}.${taskId}`, Slot: slot, Index: index },
   };
 }
 

@@ -18,6 +18,7 @@ import {
   Resources,
   ResourceRequirements,
   Role,
+  EndpointSpec,
   ServiceSpec,
   StackSpec,
   StackStatus,
@@ -83,7 +84,7 @@ function stackSpec(stack: string, port: number, round: number): StackSpec {
     resources: oneCpu,
   });
   const ports = [PortConfig.create({ targetPort: 80, publishedPort: port })];
-  const endpoint = { ports, mode: 0, sessionAffinitySeconds: 0 } as const;
+  const endpoint = EndpointSpec.create({ ports });
   const plain = TaskSpec.create({
     containers: [ContainerSpec.create({ image: 'busybox', env: container.env })],
   });
