@@ -176,8 +176,13 @@ remove_from() {
 
 remove_files() {
   umount "$data/image" "$run/secrets" 2>/dev/null || :
+  # Subpaths lead into volumes: they are unmounted, and never deleted recursively.
+  for path in "$run"/subpaths/*/* "$data"/tasks/*/scratch/*; do
+    umount --lazy --internal-only "$path" 2>/dev/null || :
+  done
+  rm -df "$run"/subpaths/*/* "$run"/subpaths/* "$run/subpaths" 2>/dev/null || :
   [ ! -d "$data" ] || remove_from "$data" /var/lib/tessera agent agent.key certificates first.bin image join.json keys.json logs node.json \
-    raft tasks volumes
+    pid raft tasks volumes
   [ ! -d "$run" ] || remove_from "$run" /run/tessera networks.json proxy secrets sysctls tessera.sock
   rm -rf --one-file-system /var/cache/tessera
 }

@@ -10,7 +10,8 @@ const systemPaths =
 const taskFields = /\.Task\.(?:ID|Name)\b/;
 
 function isWritten({ kind, source, isReadOnly }: Mount): boolean {
-  if (isReadOnly || source === '' || taskFields.test(source)) return false;
+  if (isReadOnly || kind === MountKind.SCRATCH || source === '' || taskFields.test(source))
+    return false;
   return kind !== MountKind.BIND || !systemPaths.test(source);
 }
 

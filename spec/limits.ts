@@ -54,7 +54,7 @@ export const limits = {
   networksMax: 5_000,
   volumesMax: 20_000,
   /** Secrets per container; the same limit applies to configs. */
-  filesMax: 64,
+  filesMax: 256,
   fileNameLengthMax: 64,
   secretBytesMax: 512_000,
   configBytesMax: 1_024_000,

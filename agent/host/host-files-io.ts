@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ClusterError, silentLogger } from '#lib';
 import type { Logger } from '#lib';
 import { asRuntimeError, clusterVolumes } from '../volumes/cluster-volumes-io.ts';
@@ -10,6 +10,7 @@ import {
   removeLocal,
   requireConvertible,
 } from '../volumes/local-volumes-io.ts';
+import { taskMounts } from '../volumes/task-mounts-io.ts';
 import type { HostFiles } from './host-files.ts';
 import { pathExists } from './mounts-io.ts';
 import { payloadFiles } from './payload-files-io.ts';
@@ -24,7 +25,8 @@ const resolverPaths = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
 
 /**
  * Under `directory`: `volumes/NAME/_data` for named volumes, `volumes/.cluster/` for cluster volumes, `tasks/ID/` for a
- * task's files and anonymous volumes. Secrets and configs are under `payloadDirectory`.
+ * task's files and its anonymous and scratch volumes. Secrets and configs are under `payloadDirectory`, and subpaths are
+ * mounted in `subpaths` next to it.
  */
 export function hostFiles(
   directory: string,
@@ -37,8 +39,10 @@ export function hostFiles(
   const taskPath = (taskId: string): string => join(tasksPath, safeName(taskId));
   const volumePath = (name: string): string => join(volumesPath, safeName(name));
   const clusterPath = join(volumesPath, clusterName);
+  const mounts = taskMounts(taskPath, join(dirname(payloadDirectory), 'subpaths'));
   void deleteRemoved(volumesPath, log);
   return {
+    mounts,
     clusterVolumes: clusterVolumes(clusterPath, log),
 
     // Three tiny files without fsync: synchronous calls take 0.1 ms, the thread pool's queue may take longer.
@@ -97,6 +101,8 @@ export function hostFiles(
     removeTask: (taskId) =>
       asRuntimeError(async () => {
         await payloads.remove(safeName(taskId));
+        await mounts.unpin(taskId);
+        await mounts.removeScratch(taskId);
         await rm(taskPath(taskId), { recursive: true, force: true });
       }),
 

@@ -1,6 +1,7 @@
 /** Port for the host files and directories that tasks need. Real: `host-files-io.ts`. */
 import type { DnsConfig, TaskVolume } from '#proto';
 import type { ClusterVolumes } from '../volumes/cluster-volumes.ts';
+import type { TaskMounts } from '../volumes/task-mounts.ts';
 import type { PayloadFile } from './payload-files.ts';
 
 export interface TaskFilesRequest {
@@ -29,6 +30,7 @@ export interface TaskFiles {
 /** All calls are idempotent. RUNTIME_ERROR for disk errors. */
 export interface HostFiles {
   readonly clusterVolumes: ClusterVolumes;
+  readonly mounts: TaskMounts;
   /** Writes /etc/hosts, /etc/hostname, /etc/resolv.conf, secrets and configs of a task. */
   prepareTask(request: TaskFilesRequest): Promise<TaskFiles>;
   /** The directory of a named volume, created if it does not exist. It outlives all tasks. */
@@ -50,7 +52,7 @@ export interface HostFiles {
   isFile(path: string): Promise<boolean>;
   /** Removes the secrets and configs of a task. */
   removePayloads(taskId: string): Promise<void>;
-  /** Removes the files and anonymous volumes of a task, which need not exist. */
+  /** Removes the files, mounts, and anonymous and scratch volumes of a task, which need not exist. */
   removeTask(taskId: string): Promise<void>;
   /** Tasks that have files here. */
   listTasks(): Promise<readonly string[]>;

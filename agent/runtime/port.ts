@@ -154,6 +154,8 @@ export interface ContainerPlan {
   readonly memorySwapBytes: number | undefined;
   /** The task's network namespace, e.g. /run/netns/ts-abc; empty = the host's. */
   readonly networkNamespacePath: string;
+  /** It joins the process namespace of its task instead of having its own. */
+  readonly isPidShared?: boolean;
   /** Stored with the container object; `list` returns them. */
   readonly labels: Readonly<Record<string, string>>;
 }

@@ -41,7 +41,9 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     env: envOf(input),
     workingDirectory: orElse(spec.workingDirectory, orElse(image.workingDirectory, '/')),
     user: orElse(spec.user, image.user),
-    groups: spec.groups,
+    groups:
+      task.spec?.fsGroup === undefined ? spec.groups : [...spec.groups, `${task.spec.fsGroup}`],
+    isPidShared: task.spec?.isPidShared === true,
     hostname: hostnameOf(task),
     mounts: mountsOf(input),
     isRootReadOnly: spec.isReadOnly,
@@ -167,7 +169,11 @@ function mountOf(input: ContainerPlanInput, mount: Mount): ContainerMount {
   const { target, isReadOnly } = mount;
   switch (mount.kind) {
     case MountKind.BIND:
-      return bind(mount.source, target, isReadOnly);
+      return bind(
+        mount.subpath === '' ? mount.source : volumeOf(input, target),
+        target,
+        isReadOnly,
+      );
     case MountKind.TMPFS:
       return {
         kind: 'tmpfs',
@@ -179,6 +185,7 @@ function mountOf(input: ContainerPlanInput, mount: Mount): ContainerMount {
       };
     case MountKind.VOLUME:
     case MountKind.CLUSTER:
+    case MountKind.SCRATCH:
       return bind(volumeOf(input, target), target, isReadOnly);
     default:
       throw new ClusterError('INVALID_SPEC', `mount ${target}: unknown kind ${String(mount.kind)}`);
@@ -210,11 +217,13 @@ interface ImageDirectory {
 export interface VolumeNeed {
   /** `container/target`. */
   readonly key: string;
-  readonly kind: 'bind' | 'named' | 'existing' | 'cluster' | 'anonymous' | 'tmpfs';
-  /** bind: the path on the host; named, existing and cluster: the volume's name. */
+  readonly kind: 'bind' | 'named' | 'existing' | 'cluster' | 'anonymous' | 'tmpfs' | 'scratch';
+  /** bind: the path on the host; named, existing, cluster and scratch: the volume's name. */
   readonly source: string;
   /** Volumes only: the image directory that is copied into an empty one. */
   readonly content?: ImageDirectory;
+  /** Undefined for a volume of the image. */
+  readonly mount?: Mount;
   /** Set if the mount has files of its own, or is a single file. */
   readonly files?: { readonly mount: Mount; readonly container: ContainerSpec };
 }
@@ -225,18 +234,20 @@ export function volumeNeeds(
   images: ReadonlyMap<string, ImageConfig>,
 ): readonly VolumeNeed[] {
   return containersOf(task).flatMap(({ name, spec }) => {
-    const requested = spec.mounts.map((mount): VolumeNeed => {
+    const needOf = (mount: Mount): VolumeNeed => {
       const key = `${name}/${mount.target}`;
       if (mount.kind === MountKind.TMPFS) return { key, kind: 'tmpfs', source: '' };
       if (mount.kind === MountKind.BIND) return { key, kind: 'bind', source: mount.source };
+      if (mount.kind === MountKind.SCRATCH) return { key, kind: 'scratch', source: mount.source };
       const named = mount.isExisting ? 'existing' : 'named';
       const own = mount.kind === MountKind.CLUSTER ? 'cluster' : named;
       const kind = mount.source === '' ? 'anonymous' : own;
       if (mount.content !== '' || mount.file !== '')
         return { key, kind, source: mount.source, files: { mount, container: spec } };
-      if (mount.isCopyDisabled) return { key, kind, source: mount.source };
+      if (mount.isCopyDisabled || mount.subpath !== '') return { key, kind, source: mount.source };
       return { key, kind, source: mount.source, content: contentOf(spec, mount.target) };
-    });
+    };
+    const requested = spec.mounts.map((mount) => ({ ...needOf(mount), mount }));
     const taken = new Set(requested.map(({ key }) => key));
     const anonymous = (images.get(spec.image)?.volumes ?? [])
       .map(

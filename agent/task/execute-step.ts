@@ -11,6 +11,7 @@ import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
 import { contentOf, payloadFilesOf } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
 import { postStartMs, runPostStart, runPreStop } from './run-hooks.ts';
+import { prepareStartMounts } from './start-mounts.ts';
 import type { HostStep } from './steps.ts';
 import { containerId, containersOf, factsOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
@@ -99,8 +100,12 @@ export async function executeStep(
       await host.files.removePayloads(taskId);
       await host.networks.detach(taskId, signal);
       record.network = undefined;
+      if (record.mayHaveMounts) await host.files.mounts.unpin(taskId);
       await releaseVolumes(host, record);
       record.mayHaveMounts = false;
+      if (!record.hasUnneededScratch) return;
+      await host.files.mounts.removeScratch(taskId);
+      record.mayHaveScratch = false;
       return;
     case 'save':
       try {
@@ -201,15 +206,35 @@ async function prepareVolumes(
   record: TaskRecord,
   signal: AbortSignal,
 ): Promise<void> {
+  const { id, spec } = record.task;
+  const prepared: { need: VolumeNeed; path: string; source: string }[] = [];
   for (const need of volumeNeeds(record.resolvedTask, record.images)) {
     if (record.volumes.has(need.key)) continue;
     const path = await volumePath(host, record, need, signal);
     if (need.content !== undefined)
       await host.runtime.fillVolume({ ...need.content, path }, signal);
-    const source = await withFiles(host, record, need, path, signal);
+    prepared.push({ need, path, source: await withFiles(host, record, need, path, signal) });
     signal.throwIfAborted();
-    record.volumes.set(need.key, source);
   }
+  // After all copies, which bring their own owners.
+  if (spec?.fsGroup !== undefined)
+    for (const { need, path } of prepared)
+      if (isGivenToGroup(record.task, need))
+        await host.files.mounts.giveToGroup(path, spec.fsGroup, signal);
+  signal.throwIfAborted();
+  for (const { need, source } of prepared) {
+    const hasSubpath = (need.mount?.subpath ?? '') !== '';
+    if (hasSubpath) record.subpathRoots.set(need.key, source);
+    record.volumes.set(need.key, hasSubpath ? host.files.mounts.pinPath(id, need.key) : source);
+  }
+}
+
+/** Paths of the host and mounted storage are not Tessera's to change. */
+function isGivenToGroup({ volumes }: Task, { kind, source, mount }: VolumeNeed): boolean {
+  if (kind === 'scratch') return true;
+  if (kind === 'bind' || kind === 'tmpfs' || mount?.isReadOnly === true) return false;
+  const options = volumes.find(({ name }) => name === source)?.options ?? {};
+  return kind !== 'cluster' || Object.keys(options).length === 0;
 }
 
 /** Copies a mount's content into its volume at `path`, and returns the path to mount. */
@@ -275,6 +300,10 @@ async function volumePath(
         throw new ClusterError('INTERNAL', `volume ${need.source} was not assigned to this node`);
       const isNew = volume.isNew && mayCreateVolumes(record);
       return await host.files.clusterVolumes.open({ ...volume, isNew }, signal);
+    }
+    case 'scratch': {
+      const { isInMemory = false, tmpfsSizeBytes: sizeBytes = 0 } = need.mount ?? {};
+      return await host.files.mounts.scratch(task.id, { name: need.source, isInMemory, sizeBytes });
     }
     case 'anonymous':
       return await host.files.anonymousVolume(task.id, need.key);
@@ -353,6 +382,7 @@ async function start(
   signal: AbortSignal,
 ): Promise<void> {
   const id = containerId(record.task.id, container.name);
+  await prepareStartMounts(host, record, container.name);
   if (record.task.spec?.isAtMostOne === true) await host.lease.protect();
   const { pid } = await host.containerCalls.run('normal', signal, () =>
     host.runtime.start(id, signal),

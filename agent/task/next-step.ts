@@ -319,7 +319,7 @@ function dropStep(view: TaskView, nowMs: number): Step {
 function nextRelease(view: TaskView): Step | undefined {
   const [left] = view.containers.keys();
   if (left !== undefined) return { kind: 'remove', containerName: left };
-  const isReleased = view.network === undefined && !view.mayHaveMounts;
+  const isReleased = view.network === undefined && !view.mayHaveMounts && !view.hasUnneededScratch;
   return isReleased ? undefined : { kind: 'detach' };
 }
 

@@ -1,6 +1,6 @@
 /** What the agent knows about one task: `TaskView` to read, `TaskRecord` for its controller to write. */
 import type { HealthStatus, Task, TaskSpec, TaskStatus } from '#proto';
-import { TaskState, TaskStatus as TaskStatusMessage } from '#proto';
+import { MountKind, TaskState, TaskStatus as TaskStatusMessage } from '#proto';
 import type { TaskFiles } from '../host/host-files.ts';
 import type { NetworkAttachment } from '../runtime/network-port.ts';
 import type { ContainerState, ImageConfig } from '../runtime/port.ts';
@@ -39,8 +39,10 @@ export interface TaskView {
   readonly files: TaskFiles | undefined;
   /** Host paths of the volumes by `container/target`. */
   readonly volumes: ReadonlyMap<string, string>;
-  /** The host may have mounted storage for the task, maybe before the agent was restarted. */
+  /** The host may have mounted storage or subpaths for the task, maybe before the agent was restarted. */
   readonly mayHaveMounts: boolean;
+  /** The host may have scratch volumes of the task, and will not start it again. */
+  readonly hasUnneededScratch: boolean;
   readonly network: NetworkAttachment | undefined;
   /** What the runtime has, by container name. */
   readonly containers: ReadonlyMap<string, ContainerState>;
@@ -115,7 +117,10 @@ export class TaskRecord implements TaskView {
   held: HeldResources | undefined;
   files: TaskFiles | undefined;
   readonly volumes = new Map<string, string>();
+  /** For mounts with a subpath: the directory of the whole volume, by the same keys. */
+  readonly subpathRoots = new Map<string, string>();
   mayHaveMounts: boolean;
+  mayHaveScratch: boolean;
   network: NetworkAttachment | undefined;
   readonly containers = new Map<string, ContainerState>();
   readonly health = new Map<string, HealthStatus>();
@@ -137,7 +142,11 @@ export class TaskRecord implements TaskView {
   constructor(task: Task, host: NetworkFacts) {
     this.task = task;
     this.#host = host;
-    this.mayHaveMounts = task.volumes.some(({ options }) => Object.keys(options).length > 0);
+    const mounts = containersOf(task).flatMap(({ spec }) => spec.mounts);
+    this.mayHaveMounts =
+      task.volumes.some(({ options }) => Object.keys(options).length > 0) ||
+      mounts.some(({ subpath }) => subpath !== '');
+    this.mayHaveScratch = mounts.some(({ kind }) => kind === MountKind.SCRATCH);
     this.status = TaskStatusMessage.create({ state: TaskState.ASSIGNED });
     if (task.status !== undefined) this.adoptStatus(task.status);
   }
@@ -153,6 +162,10 @@ export class TaskRecord implements TaskView {
 
   get resolvedTask(): Task {
     return this.resolvedSpec === undefined ? this.task : { ...this.task, spec: this.resolvedSpec };
+  }
+
+  get hasUnneededScratch(): boolean {
+    return this.mayHaveScratch && this.task.desiredState !== TaskState.RUNNING;
   }
 
   get targets(): readonly string[] {

@@ -7,6 +7,7 @@ const action = (name: string): string => `set -- ${name} "$@"\n${file}`;
 export const confinedScript = (access: 'ro' | 'rw'): string => action(`confined-${access}`);
 export const listScript = action('list');
 export const unlinkScript = action('unlink');
+export const groupScript = action('group');
 export const archiveScript = action('archive');
 export const sendTarScript = action('send-tar');
 export const receiveTarScript = action('receive-tar');

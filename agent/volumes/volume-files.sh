@@ -53,6 +53,24 @@ unlink)
   enter rw "$1"
   find . ! -type d -links +1 -delete -o -printf '%b\n'
   ;;
+# Lets the group with the id $2 read and write all files, as Kubernetes' fsGroup does. The top folder is changed last: it
+# shows that the rest is done. PostgreSQL refuses data and keys that a group may write, so its folders keep their modes.
+group)
+  enter rw "$1"
+  shopt -s nullglob
+  kept=(-false)
+  for file in {.,./*,./*/*,./*/*/*}/PG_VERSION*; do
+    [ "${file##*/}" != PG_VERSION ] || [ -e "${file%/*}/../../PG_VERSION" ] || kept+=(-o -samefile "${file%/*}")
+  done
+  # Other tasks may remove files, or replace them with links, meanwhile.
+  below() { { find . -xdev "$@" 2>&1 || :; } | { ! grep -v -e 'No such file or directory$' -e 'symbolic links$' >&2; }; }
+  below -mindepth 1 ! -gid "$2" -exec chgrp -h "+$2" {} +
+  below \( "${kept[@]}" \) -prune -o -path . -o -type d ! -perm -2770 -exec chmod ug+rwx,g+s {} + \
+    -o ! -type d ! -type l ! -perm -660 -exec chmod ug+rw {} +
+  [ -e PG_VERSION ] || chmod ug+rwx .
+  chgrp "+$2" .
+  [ -e PG_VERSION ] || chmod g+s .
+  ;;
 # A tar archive of all files. It fails if one cannot be read, or changes.
 archive)
   enter ro "$1"

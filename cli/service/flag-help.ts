@@ -13,6 +13,8 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--stop-grace-period <duration>': 'time to wait before killing the container (default 10s)',
   '--init': 'run an init process that forwards signals and reaps processes',
   '--privileged': 'give extended privileges to the container (only on nodes that allow it)',
+  '--share-process-namespace': "let a task's containers see and signal each other's processes",
+  '--fs-group <gid>': 'add a group to the containers and give it their volumes, or none',
   '--health-cmd <command>':
     "shell command to run in the container to check health (default: the image's health check)",
   '--health-http <[port]/path>':
@@ -203,8 +205,8 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     key: '<name>',
   },
   '--mount <mount>': {
-    create: 'attach a volume, cluster, bind or tmpfs mount',
-    add: 'add or update a volume, cluster, bind or tmpfs mount',
+    create: 'attach a volume, cluster, scratch, bind or tmpfs mount',
+    add: 'add or update a volume, cluster, scratch, bind or tmpfs mount',
     details:
       ', e.g. type=bind,source=/srv,target=/data; other fields are readonly, existing, volume-nocopy, tmpfs-size, tmpfs-mode',
     remove: 'remove a mount by its target path',

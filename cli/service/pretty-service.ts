@@ -80,6 +80,8 @@ function containerSection(service: Service): string[] {
         (mount): Line => [
           'Mount',
           `${mount.target} (${word(MountKindNames, mount.kind)} ${mount.source}` +
+            `${mount.subpath === '' ? '' : `, subpath ${mount.subpath}`}${mount.isInMemory ? ', in memory' : ''}` +
+            `${mount.isInMemory && mount.tmpfsSizeBytes > 0 ? `, ${humanMemory(mount.tmpfsSizeBytes)}` : ''}` +
             `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''}` +
             `${mount.content === '' ? '' : `, files from secret ${mount.content}`}${mount.isShared ? ', shared' : ''})`,
         ],
@@ -207,6 +209,10 @@ export function prettyService(
       ['Max per node', placement?.replicasMaxPerNode ? String(placement.replicasMaxPerNode) : ''],
     ]),
     ...containerSection(service),
+    ...section('All containers', [
+      ['Volume group', String(spec?.task?.fsGroup ?? '')],
+      ['Process namespace', spec?.task?.isPidShared === true ? 'shared' : ''],
+    ]),
     ...section('Resources', [
       ...resourceLines('Reserved', resources?.reservations),
       ...resourceLines('Limit', resources?.limits),

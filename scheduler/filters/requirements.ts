@@ -1,7 +1,7 @@
 /** What the tasks of one service version require of a node, compiled once for all nodes. */
 import { HostProblemImpact, MountKind, askingContainers, hasContentMounts } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
-import type { ContainerSpec, PortConfig, Task, Toleration } from '#proto';
+import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration } from '#proto';
 import { knownConstraints } from './constraint.ts';
 import { architectureName } from '#spec/placement/constraint';
 import type { Constraint } from '#spec/placement/constraint';
@@ -67,11 +67,19 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
+  if (hasVersion5Mounts(spec)) return 5;
   if (hasContentMounts(spec)) return 3;
   const isNew =
     spec.isAtMostOne || [...spec.containers, ...spec.initContainers].some(needsVersion1);
   return isNew ? 1 : 0;
 }
+
+const hasVersion5Mounts = (spec: TaskSpec): boolean =>
+  spec.fsGroup !== undefined ||
+  spec.isPidShared ||
+  [...spec.containers, ...spec.initContainers].some(({ mounts }) =>
+    mounts.some(({ kind, subpath }) => kind === MountKind.SCRATCH || subpath !== ''),
+  );
 
 function needsVersion1(container: ContainerSpec): boolean {
   const { secrets, configs, health, readiness, mounts, isSidecar } = container;

@@ -125,7 +125,9 @@ const service: Attributes<ComposeService> = {
   networks: yes,
   oom_kill_disable: ignored('use oom_score_adj'),
   oom_score_adj: yes,
-  pid: ignored(namespaces),
+  pid: ignored(
+    'only the containers of one task can share it, with x-tessera.share-process-namespace',
+  ),
   pids_limit: translated('deploy.resources.limits.pids'),
   platform: translated('placement on nodes of this platform'),
   ports: yes,

@@ -78,6 +78,7 @@ export function oneOffSpec(
       ...one,
       source: fill(one.source),
       target: fill(one.target),
+      subpath: fill(one.subpath),
     })),
     // Proxies and affinity rules find a service by its labels.
     labels: {},

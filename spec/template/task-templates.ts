@@ -84,7 +84,7 @@ export function hasTemplates({ hostname, containers, initContainers }: TaskSpec)
     [...containers, ...initContainers].some(
       ({ env, mounts, postStart, preStop }) =>
         [env, ...[...postStart, ...preStop].map((hook) => hook.env)].flat().some(isTemplate) ||
-        mounts.some(({ source, target }) => isTemplate(source) || isTemplate(target)),
+        mounts.some(({ source, target, subpath }) => [source, target, subpath].some(isTemplate)),
     )
   );
 }
@@ -183,6 +183,7 @@ function fillWith(spec: TaskSpec, fill: Fill): TaskSpec {
     ...mount,
     source: fill(mount.source, '--mount source'),
     target: fill(mount.target, '--mount target'),
+    subpath: fill(mount.subpath, '--mount volume-subpath'),
   });
   const fillEnv = <T extends { readonly env: readonly string[] }>(one: T): T => ({
     ...one,

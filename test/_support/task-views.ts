@@ -68,6 +68,7 @@ export function viewOf(known: Known): TaskView {
     files: known.isBare === true ? undefined : files,
     volumes: new Map(),
     mayHaveMounts: false,
+    hasUnneededScratch: false,
     network: known.isBare === true ? undefined : network,
     containers: new Map(states.map((state) => [state.containerName, state])),
     health: new Map(),

@@ -1,6 +1,6 @@
 /** The states of volumes, routes and certificates, and which services use what. */
 import { isIdle } from '#client/routes/findings';
-import { CertificateSource, CertificateState, NodeState, isMissing } from '#proto';
+import { CertificateSource, CertificateState, MountKind, NodeState, isMissing } from '#proto';
 import type { CertificateStatus, ContainerSpec, Node, RouteStatus, Service, Volume } from '#proto';
 import { nameOf } from './objects.ts';
 import type { State } from './tone.ts';
@@ -81,7 +81,9 @@ export function usersOf(
   for (const service of services) {
     const names = containersOf(service).flatMap((container) =>
       kind === 'mounts'
-        ? container.mounts.map(({ source }) => source)
+        ? container.mounts.map(({ kind: type, source }) =>
+            type === MountKind.SCRATCH ? '' : source,
+          )
         : container[kind].map(({ name }) => name),
     );
     const routes = kind === 'secrets' ? (service.spec?.routes ?? []) : [];

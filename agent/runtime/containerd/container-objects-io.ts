@@ -16,6 +16,7 @@ export interface ContainerObject {
   readonly labels: Readonly<Record<string, string>>;
   readonly tty: boolean;
   readonly isAttached: boolean;
+  readonly isPidShared: boolean;
 }
 
 /** Arguments of `tasks.Create` for a container. */
@@ -23,6 +24,7 @@ export interface Prepared {
   readonly mounts: readonly wire.Mount[];
   readonly tty: boolean;
   readonly isAttached: boolean;
+  readonly isPidShared?: boolean;
   /** The initial size of the client's terminal. */
   readonly terminal: TerminalSize | undefined;
 }
@@ -42,6 +44,7 @@ const specType = 'types.containerd.io/opencontainers/runtime-spec/1/Spec';
 const rootLabel = 'containerd.io/gc.root';
 const ttyLabel = 'tessera.tty';
 const attachedLabel = 'tessera.attached';
+const sharedPidLabel = 'tessera.pid-shared';
 
 export class ContainerObjects {
   readonly #containerd: ContainerdConnection;
@@ -77,20 +80,28 @@ export class ContainerObjects {
   }
 
   async create(object: ContainerObject, signal: AbortSignal): Promise<void> {
-    const { id, image, spec, labels, tty, isAttached } = object;
+    const { id, image, spec, labels, tty, isAttached, isPidShared } = object;
     const container = wire.Container.create({
       id,
       labels: {
         ...labels,
         ...(tty ? { [ttyLabel]: 'true' } : {}),
         ...(isAttached ? { [attachedLabel]: 'true' } : {}),
+        ...(isPidShared ? { [sharedPidLabel]: 'true' } : {}),
       },
       image: image.name,
       runtime: this.#runtime,
-      spec: wire.Any.create({ typeUrl: specType, value: Buffer.from(JSON.stringify(spec)) }),
+      spec: encoded(spec),
       snapshotter,
       snapshotKey: id,
     });
+    const { create } = wire.ContainersService;
+    await unless(alreadyExists, this.#containerd.call(create, { container }, { signal }));
+  }
+
+  /** `spec` names its root directory. `list` omits such a container. */
+  async createWithoutImage(id: string, spec: OciSpec, signal: AbortSignal): Promise<void> {
+    const container = wire.Container.create({ id, runtime: this.#runtime, spec: encoded(spec) });
     const { create } = wire.ContainersService;
     await unless(alreadyExists, this.#containerd.call(create, { container }, { signal }));
   }
@@ -103,7 +114,13 @@ export class ContainerObjects {
       const mounts = await this.#mounts(id, signal);
       const has = (label: string): boolean => container?.labels[label] === 'true';
       const terminal = terminalOf(container?.labels);
-      return { mounts, tty: has(ttyLabel), isAttached: has(attachedLabel), terminal };
+      return {
+        mounts,
+        tty: has(ttyLabel),
+        isAttached: has(attachedLabel),
+        isPidShared: has(sharedPidLabel),
+        terminal,
+      };
     } catch (error) {
       if (!isNotFound(error)) throw error;
       throw new ClusterError('NOT_FOUND', `no container ${id} on this host`, { cause: error });
@@ -119,9 +136,13 @@ export class ContainerObjects {
   }
 
   async remove(id: string, signal: AbortSignal): Promise<void> {
+    await this.removeWithoutImage(id, signal);
+    await this.#removeSnapshot(id, signal);
+  }
+
+  async removeWithoutImage(id: string, signal: AbortSignal): Promise<void> {
     const { delete: remove } = wire.ContainersService;
     await unless(isNotFound, this.#containerd.call(remove, { id }, { signal }));
-    await this.#removeSnapshot(id, signal);
   }
 
   /** Removes snapshots without a container, which a crashed agent may leave. */
@@ -153,6 +174,9 @@ export class ContainerObjects {
   }
 }
 
+const encoded = (spec: OciSpec): wire.Any =>
+  wire.Any.create({ typeUrl: specType, value: Buffer.from(JSON.stringify(spec)) });
+
 function shimOptions(binaryName: string): wire.Any {
   const value = wire.Options.encode(wire.Options.create({ binaryName }));
   return wire.Any.create({ typeUrl: shimOptionsType, value });
@@ -169,6 +193,6 @@ export function terminalOf(
 }
 
 function withoutOurs(labels: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  const { [ttyLabel]: _, [attachedLabel]: __, ...rest } = labels;
+  const { [ttyLabel]: _, [attachedLabel]: __, [sharedPidLabel]: ___, ...rest } = labels;
   return rest;
 }

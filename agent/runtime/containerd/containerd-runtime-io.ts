@@ -45,12 +45,14 @@ import type { ContainerLogs } from './logs/logs-io.ts';
 import { containerStats, containerUsage, hostUsage } from './container-stats-io.ts';
 import { hadMemoryKill } from './memory-events-io.ts';
 import { buildSpec, cgroupPathOf } from './oci/oci-spec.ts';
+import type { SpecContext } from './oci/oci-spec.ts';
 import { OpenFilesLimit } from './oci/open-files-io.ts';
 import { signalDirectly } from './direct-signal-io.ts';
 import { loadedApparmorProfile } from './oci/apparmor-io.ts';
 import { withInit } from './init-program-io.ts';
 import { waitForExec } from './container-init-io.ts';
 import { readOnlyFolders } from './oci/read-only-folders-io.ts';
+import { PidNamespaces } from './pid-namespaces-io.ts';
 import { parentOf, removeShimSocket, terminateShim } from './shim-io.ts';
 import { Shims } from './shims.ts';
 import { signalNumber } from './signals.ts';
@@ -73,6 +75,8 @@ export interface ContainerdRuntimeOptions extends Basics {
   readonly mountPoint: string;
   /** An agent directory for the output of processes started by `exec`. */
   readonly pipeFolder: string;
+  /** An agent directory for shared process namespaces. */
+  readonly pidFolder: string;
 }
 
 /** One container. A later one with the same id has another object. */
@@ -96,6 +100,7 @@ export class ContainerdRuntime implements Runtime {
   readonly #userFiles = new UserFileCache();
   readonly #volumes: VolumeFiller;
   readonly #exec: ContainerExec;
+  readonly #pidNamespaces: PidNamespaces;
   readonly #processes: FirstProcesses;
   readonly #attached: AttachedContainers;
   readonly #seconds: Histogram;
@@ -119,6 +124,14 @@ export class ContainerdRuntime implements Runtime {
     this.#tasks = new ContainerTasks(options.containerd);
     this.#volumes = new VolumeFiller(options.mountPoint);
     const { containerd, pipeFolder, clock, log } = options;
+    this.#pidNamespaces = new PidNamespaces({
+      folder: options.pidFolder,
+      containerd,
+      objects: this.#objects,
+      tasks: this.#tasks,
+      specOf: async (plan) =>
+        buildSpec(plan, await this.#contextOf(plan, { uid: 0, gid: 0, additionalGids: [] })),
+    });
     this.#openFiles = new OpenFilesLimit(containerd.socketPath);
     this.#processes = new FirstProcesses(containerd);
     this.#exec = new ContainerExec(containerd, this.#processes, pipeFolder, clock, log);
@@ -186,26 +199,38 @@ export class ContainerdRuntime implements Runtime {
 
   async create(plan: ContainerPlan, signal: AbortSignal): Promise<void> {
     await this.#timed('create', async () => {
-      const { id, tty, isAttached, labels } = plan;
+      const { id, tty, isAttached, labels, isPidShared = false } = plan;
       parseContainerId(id);
       this.#shims.created(id);
       const image = await this.#findImage(plan.image, signal);
       const mounts = await this.#prepare(id, image, signal);
       const files = await this.#userFiles.read(image.rootSnapshot, mounts);
-      const features = await this.#hostFeatures();
-      const spec = buildSpec(withInit(plan), {
-        ...features,
-        readOnlyFolders: await readOnlyFolders(plan.mounts, features.canBindReadOnlyRecursively),
-        apparmorProfile: await loadedApparmorProfile(),
-        user: resolveUser(plan.user, plan.groups, files),
-        devices: await hostDevices(plan.devices, plan.isPrivileged),
-        cgroupParent: this.#options.cgroupParent,
-        openFilesMax: this.#openFiles.read(),
+      const user = resolveUser(plan.user, plan.groups, files);
+      const spec = buildSpec(withInit(plan), await this.#contextOf(plan, user));
+      await this.#objects.create({ id, image, spec, labels, tty, isAttached, isPidShared }, signal);
+      this.#prepared.set(id, {
+        mounts,
+        tty,
+        isAttached,
+        isPidShared,
+        terminal: terminalOf(labels),
       });
-      await this.#objects.create({ id, image, spec, labels, tty, isAttached }, signal);
-      this.#prepared.set(id, { mounts, tty, isAttached, terminal: terminalOf(labels) });
       this.#remember(id, labels);
     });
+  }
+
+  async #contextOf(plan: ContainerPlan, user: SpecContext['user']): Promise<SpecContext> {
+    const features = await this.#hostFeatures();
+    return {
+      ...features,
+      readOnlyFolders: await readOnlyFolders(plan.mounts, features.canBindReadOnlyRecursively),
+      apparmorProfile: await loadedApparmorProfile(),
+      user,
+      devices: await hostDevices(plan.devices, plan.isPrivileged),
+      cgroupParent: this.#options.cgroupParent,
+      openFilesMax: this.#openFiles.read(),
+      pidNamespacePath: plan.isPidShared ? this.#pidNamespaces.pathOf(plan.taskId) : undefined,
+    };
   }
 
   async start(id: string, signal: AbortSignal): Promise<{ readonly pid: number }> {
@@ -213,6 +238,7 @@ export class ContainerdRuntime implements Runtime {
       const prepared = this.#prepared.get(id) ?? (await this.#objects.recall(id, signal));
       this.#prepared.set(id, prepared);
       const { tty, isAttached } = prepared;
+      if (prepared.isPidShared) await this.#pidNamespaces.open(parseContainerId(id).taskId, signal);
       const logs = await this.#options.logs.open(id, tty);
       const targets = isAttached ? await this.#attached.prepare(id, tty, logs) : logs;
       const starting = this.#tasks.start(id, prepared, targets, signal);
@@ -255,9 +281,12 @@ export class ContainerdRuntime implements Runtime {
       await this.#tasks.remove(id, signal);
       await this.#objects.remove(id, signal);
       logs.setLive(id, false);
-      if (this.#shims.removed(id)) removeShimSocket(containerd, parseContainerId(id).taskId);
+      const { taskId } = parseContainerId(id);
+      const isLast = this.#shims.removed(id);
+      if (isLast) removeShimSocket(containerd, taskId);
       for (const removed of this.#listings) removed.add(id);
       for (const known of [this.#prepared, this.#unsignalled, this.#known]) known.delete(id);
+      if (isLast) await this.#pidNamespaces.close(taskId, signal);
     });
   }
 
@@ -315,6 +344,7 @@ export class ContainerdRuntime implements Runtime {
     await this.images.ensureNamespace(signal);
     await this.#objects.sweep(signal);
     await this.#exec.sweep();
+    await this.#pidNamespaces.sweep(signal);
     // After an upgrade, running containers get the new profile. `create` tries again.
     loadedApparmorProfile().catch((error: unknown) =>
       this.#options.log.warn('AppArmor profile not loaded', { err: error }),

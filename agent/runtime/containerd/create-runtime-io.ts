@@ -95,6 +95,7 @@ export async function createContainerdRuntime(
     cgroupParent: options.cgroupParent ?? '/tessera',
     ociRuntime,
     mountPoint: join(dataDir, 'image'),
+    pidFolder: join(dataDir, 'pid'),
     pipeFolder: join(dataDir, 'exec'),
     clock,
     random,

@@ -31,7 +31,9 @@ export function withInit(plan: ContainerPlan): ContainerPlan {
     sizeBytes: 0,
     mode: 0,
   } as const;
-  return { ...plan, args: [target, '--', ...plan.args], mounts: [...plan.mounts, mount] };
+  // Unless it is PID 1, it has to ask for orphans. Tini warns otherwise.
+  const env = plan.isPidShared ? ['TINI_SUBREAPER=1', ...plan.env] : plan.env;
+  return { ...plan, env, args: [target, '--', ...plan.args], mounts: [...plan.mounts, mount] };
 }
 
 /** Whether a 64-bit ELF file is statically linked (has no interpreter), so that it runs in any image. */

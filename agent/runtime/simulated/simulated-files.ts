@@ -2,6 +2,7 @@ import { ClusterError } from '#lib';
 import { TaskVolume } from '#proto';
 import type { HostFiles, TaskFiles, TaskFilesRequest } from '../../host/host-files.ts';
 import type { PayloadFile } from '../../host/payload-files.ts';
+import type { TaskMounts } from '../../volumes/task-mounts.ts';
 import { SimulatedVolumes } from './simulated-volumes.ts';
 
 /** The files of a simulated host: only paths, no content. */
@@ -13,6 +14,29 @@ export class SimulatedFiles implements HostFiles {
   readonly volumes = new Set<string>();
   /** Existing paths for bind mounts. */
   readonly present = new Set<string>();
+  /** The names of the scratch volumes, by task. */
+  readonly scratch = new Map<string, Set<string>>();
+  /** The mounted subpaths, by task. */
+  readonly pinned = new Map<string, Set<string>>();
+  /** The groups that volumes were given to, by path. */
+  readonly groups = new Map<string, number>();
+
+  readonly mounts: TaskMounts = {
+    scratch: (taskId, { name }) => {
+      this.#tasks.add(taskId);
+      this.scratch.set(taskId, new Set(this.scratch.get(taskId)).add(name));
+      return Promise.resolve(`/tasks/${taskId}/scratch/${name}`);
+    },
+    removeScratch: (taskId) => Promise.resolve(void this.scratch.delete(taskId)),
+    giveToGroup: (root, gid) => Promise.resolve(void this.groups.set(root, gid)),
+    pinPath: (taskId, key) => `/subpaths/${taskId}/${key}`,
+    pin: (taskId, _, { root, path }) => {
+      this.pinned.set(taskId, new Set(this.pinned.get(taskId)).add(`${root}/${path}`));
+      return Promise.resolve();
+    },
+    unpin: (taskId) => Promise.resolve(void this.pinned.delete(taskId)),
+    createMountPoint: () => Promise.resolve(),
+  };
 
   prepareTask({ taskId, payloads }: TaskFilesRequest): Promise<TaskFiles> {
     this.#tasks.add(taskId);
@@ -76,7 +100,7 @@ export class SimulatedFiles implements HostFiles {
   }
 
   removeTask(taskId: string): Promise<void> {
-    this.#tasks.delete(taskId);
+    for (const known of [this.#tasks, this.scratch, this.pinned]) known.delete(taskId);
     return this.removePayloads(taskId);
   }
 

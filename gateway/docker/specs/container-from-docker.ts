@@ -1,6 +1,7 @@
 /** Docker's ContainerSpec as Tessera's. Pure. */
 import { ContainerSpec, FileReference, HealthCheck, HealthCommand, Mount } from '#proto';
 import { SecurityOptions, Ulimit } from '#proto';
+import { cleanSubpath } from '#spec/service/syntax/mount';
 import { badRequest } from '../http/errors.ts';
 import { isZero } from '../http/schema.ts';
 import { mountKinds, msOf } from './names.ts';
@@ -26,7 +27,6 @@ function refuseMountOptions(mount: DockerMount): void {
       'use ReadOnly, which is recursive where the node supports that',
     ],
     ['BindOptions.CreateMountpoint', bind.CreateMountpoint, 'create the directory on the nodes'],
-    ['VolumeOptions.Subpath', volume.Subpath, 'use a separate volume for each directory'],
     [
       'VolumeOptions.DriverConfig.Name',
       !['', 'local'].includes(driver),
@@ -50,8 +50,8 @@ function mountOf(mount: DockerMount): Mount {
   refuseMountOptions(mount);
   const optionsOfTypes = [
     ['BindOptions', ['bind']],
-    ['VolumeOptions', ['volume', 'cluster']],
-    ['TmpfsOptions', ['tmpfs']],
+    ['VolumeOptions', ['volume', 'cluster', 'scratch']],
+    ['TmpfsOptions', ['tmpfs', 'scratch']],
   ] as const;
   for (const [field, types] of optionsOfTypes)
     if (!isZero(mount[field]) && !types.some((one) => one === type))
@@ -62,6 +62,8 @@ function mountOf(mount: DockerMount): Mount {
     target: mount.Target ?? '',
     isReadOnly: mount.ReadOnly ?? false,
     isCopyDisabled: mount.VolumeOptions?.NoCopy ?? false,
+    subpath: cleanSubpath(mount.VolumeOptions?.Subpath ?? ''),
+    isInMemory: type === 'scratch' && Boolean(mount.TmpfsOptions?.SizeBytes),
     tmpfsSizeBytes: mount.TmpfsOptions?.SizeBytes ?? 0,
     tmpfsMode: mount.TmpfsOptions?.Mode ?? 0,
   });

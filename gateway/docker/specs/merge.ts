@@ -146,13 +146,28 @@ function filled(written: unknown, read: unknown, [name, ...rest]: readonly strin
   return inner === undefined ? written : { ...own, [name]: inner };
 }
 
+/** Subpaths came with version 45. Without its subpath, a mount would show the whole volume. */
+function withSubpaths(read: DockerSpec, written: DockerSpec): DockerSpec {
+  const { TaskTemplate: task } = written;
+  const before = read.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+  if (task?.ContainerSpec?.Mounts === undefined) return written;
+  const Mounts = task.ContainerSpec.Mounts.map((mount) => {
+    const old = before.find((one) => one.Source === mount.Source && one.Target === mount.Target);
+    return filled(mount, old, ['VolumeOptions', 'Subpath']) as typeof mount;
+  });
+  return {
+    ...written,
+    TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Mounts } },
+  };
+}
+
 /** A client drops the fields that its version of the API does not have. They are taken from `read`. */
 export function withNewerFields(
   version: number,
   read: DockerSpec,
   written: DockerSpec,
 ): DockerSpec {
-  let spec: unknown = written;
+  let spec: unknown = version < 45 ? withSubpaths(read, written) : written;
   for (const [since, paths] of addedIn)
     for (const path of version < since ? paths.split(' ') : [])
       spec = filled(spec, read, ['TaskTemplate', ...path.split('.')]);

@@ -25,6 +25,7 @@ export const mountKinds = {
   volume: MountKind.VOLUME,
   tmpfs: MountKind.TMPFS,
   cluster: MountKind.CLUSTER,
+  scratch: MountKind.SCRATCH,
 };
 
 export const nameIn = <Name extends string>(

@@ -23,7 +23,11 @@ const mountJson = (mount: Mount): DockerMount => ({
   Source: mount.source || undefined,
   Target: mount.target,
   ReadOnly: mount.isReadOnly || undefined,
-  VolumeOptions: mount.isCopyDisabled ? { NoCopy: true } : undefined,
+  VolumeOptions: unlessZero({
+    NoCopy: mount.isCopyDisabled || undefined,
+    // Docker has no subpaths of bind mounts.
+    Subpath: (mount.kind !== MountKind.BIND && mount.subpath) || undefined,
+  }),
   TmpfsOptions: unlessZero({
     SizeBytes: mount.tmpfsSizeBytes || undefined,
     Mode: mount.tmpfsMode || undefined,

@@ -2,6 +2,7 @@ import { Mount, MountKind } from '#proto';
 import type { ContainerSpec } from '#proto';
 import { parseBytes } from '../../scalars/bytes.ts';
 import { parseFields, parseBoolean } from '../../scalars/key-value.ts';
+import { cleanSubpath } from '../../service/syntax/mount.ts';
 import type { ComposeMount } from '../model.ts';
 import { changeAll } from '../problem.ts';
 import { borrowedMounts } from './bind-volumes.ts';
@@ -15,6 +16,8 @@ import { parseYaml } from '../../yaml/yaml-value.ts';
 import { volumeFields } from './backups.ts';
 import { attribute, located } from './extension.ts';
 import { plainName } from '../../service/settings/setting.ts';
+
+const mountFields = ['shared', 'scratch'];
 
 /** `x-tessera: {shared: true}` on a volume or on one mount: several tasks may write to it at once. */
 function sharedIn(at: string, given: unknown, fields: readonly string[]): boolean | undefined {
@@ -30,7 +33,7 @@ function isSharedMount(context: ServiceContext, at: string, mount: ComposeMount)
   const { source = '' } = mount;
   const volume = context.project.volumes?.[source];
   return (
-    sharedIn(`services.${context.key}.${at}.${attribute}`, mount[attribute], ['shared']) ??
+    sharedIn(`services.${context.key}.${at}.${attribute}`, mount[attribute], mountFields) ??
     sharedIn(`volumes.${source}.${attribute}`, volume?.[attribute], volumeFields) ??
     false
   );
@@ -39,11 +42,35 @@ function isSharedMount(context: ServiceContext, at: string, mount: ComposeMount)
 const none: Bound = { mounts: [], configs: [] };
 const dockerSocket = '/var/run/docker.sock';
 
+const subpathOf = ({ volume }: ComposeMount): string => cleanSubpath(volume?.subpath ?? '');
+
+/** `x-tessera: {scratch: NAME}` on a tmpfs or on a volume without a source, which is what other tools then see. */
+function scratchOf(context: ServiceContext, at: string, mount: ComposeMount): Mount | undefined {
+  const { type, source = '', target, [attribute]: given } = mount;
+  if (given === undefined || given === null) return undefined;
+  const where = `services.${context.key}.${at}.${attribute}`;
+  const name = located(where, mountFields, plainName, () =>
+    parseYaml(where, stringify(given)).fields(mountFields).get('scratch')?.text(),
+  );
+  if (name === undefined) return undefined;
+  if (source !== '' || (type !== 'volume' && type !== 'tmpfs'))
+    throw refused(context, `${at}: scratch requires type volume or tmpfs, without a source`);
+  return Mount.create({
+    kind: MountKind.SCRATCH,
+    source: name,
+    target,
+    isReadOnly: mount.read_only === true,
+    subpath: subpathOf(mount),
+    isInMemory: type === 'tmpfs',
+    tmpfsSizeBytes: Number(mount.tmpfs?.size ?? 0),
+    tmpfsMode: mount.tmpfs?.mode ?? 0,
+  });
+}
+
 function namedVolume(context: ServiceContext, at: string, mount: ComposeMount): Mount {
   const { source = '', target, read_only: isReadOnly = false, volume: options = {} } = mount;
-  const base = { target, isReadOnly, isCopyDisabled: options.nocopy === true };
-  if (options.subpath !== undefined)
-    throw refused(context, `${at}: subpath of ${source} is not supported: use another volume`);
+  const subpath = subpathOf(mount);
+  const base = { target, isReadOnly, subpath, isCopyDisabled: options.nocopy === true };
   if (source === '') {
     context.warnings.add(
       `services.${context.key}.${at}: ${target} is empty in each new task: name the volume to keep its data`,
@@ -71,6 +98,8 @@ function tmpfs(target: string, sizeBytes: number, mode: number): Mount {
 /** `at`: the service attribute, for errors. */
 function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Bound {
   const { type, source = '', target } = mount;
+  const scratch = scratchOf(context, at, mount);
+  if (scratch !== undefined) return { ...none, mounts: [scratch] };
   switch (type) {
     case 'volume':
       return { ...none, mounts: [namedVolume(context, at, mount)] };
@@ -83,6 +112,7 @@ function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Boun
             source: context.project.volumes?.[source]?.name ?? source,
             target,
             isReadOnly: mount.read_only === true,
+            subpath: subpathOf(mount),
           }),
         ],
       };

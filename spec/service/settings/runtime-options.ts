@@ -24,6 +24,23 @@ export const processSettings: readonly Setting[] = [
     set: (spec, value) =>
       editContainer(spec, (container) => ({ ...container, isPrivileged: value === 'true' })),
   },
+  {
+    name: 'share-process-namespace',
+    type: 'boolean',
+    set: (spec, value) => editTask(spec, (task) => ({ ...task, isPidShared: value === 'true' })),
+  },
+];
+
+export const storageSettings: readonly Setting[] = [
+  {
+    name: 'fs-group',
+    set: (spec, value, flag) =>
+      editTask(spec, ({ fsGroup: _removed, ...task }) =>
+        value === '' || value === 'none'
+          ? task
+          : { ...task, fsGroup: parseInteger(flag, value, 0) },
+      ),
+  },
 ];
 
 export const memorySettings: readonly Setting[] = [

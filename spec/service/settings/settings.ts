@@ -6,7 +6,7 @@ import { healthSettings, readinessSettings } from './health-settings.ts';
 import { jobSettings } from './job-settings.ts';
 import { placementSettings, slotSettings } from './placement-settings.ts';
 import { resourceSettings } from './resource-settings.ts';
-import { memorySettings, processSettings } from './runtime-options.ts';
+import { memorySettings, processSettings, storageSettings } from './runtime-options.ts';
 import type { SettingGroup, Setting, NameOf } from './setting.ts';
 import { restartSettings, updateSettings } from './update-settings.ts';
 import { EndpointMode, EndpointSpec } from '#proto';
@@ -43,6 +43,7 @@ const endpointSettings: readonly Setting[] = [
 export const settingGroups: readonly SettingGroup<Setting>[] = [
   { heading: 'Container', settings: [...containerSettings, ...processSettings] },
   { heading: 'Health', settings: [...healthSettings, ...readinessSettings] },
+  { heading: 'Storage', settings: storageSettings },
   { heading: 'Network', settings: endpointSettings },
   { heading: 'Resources', settings: [...resourceSettings, ...memorySettings] },
   { heading: 'Placement', settings: [...placementSettings, ...slotSettings] },

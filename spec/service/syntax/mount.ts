@@ -9,7 +9,10 @@ const kinds = {
   volume: MountKind.VOLUME,
   tmpfs: MountKind.TMPFS,
   cluster: MountKind.CLUSTER,
+  scratch: MountKind.SCRATCH,
 };
+
+const media = { disk: false, memory: true };
 
 const isVolume = ({ kind }: Mount): boolean =>
   kind === MountKind.VOLUME || kind === MountKind.CLUSTER;
@@ -23,7 +26,7 @@ const longNames: Readonly<Record<string, string>> = {
 
 const fields = [
   ...['type', 'source', 'target', 'readonly', 'shared', 'existing', 'volume-nocopy'],
-  ...['tmpfs-size', 'tmpfs-mode'],
+  ...['volume-subpath', 'tmpfs-size', 'tmpfs-mode', 'medium'],
 ];
 
 /** Unsupported docker fields, with what to do instead. */
@@ -36,9 +39,17 @@ const unsupported: Readonly<Record<string, string>> = {
   'volume-driver': "create the volume first, with 'tsctl volume create'",
   'volume-opt': "create the volume first, with 'tsctl volume create --opt'",
   'volume-label': "create the volume first, with 'tsctl volume create --label'",
-  'volume-subpath': 'use a separate volume for each directory',
   'tmpfs-opt': 'use tmpfs-size and tmpfs-mode',
 };
+
+/** `./a//b/` is `a/b`. An absolute path and `..` stay, for validation to refuse. */
+export const cleanSubpath = (path: string): string =>
+  path.startsWith('/')
+    ? path
+    : path
+        .split('/')
+        .filter((part) => part !== '' && part !== '.')
+        .join('/');
 
 /** "type=bind,source=/data,target=/data,readonly". The default type is volume. */
 export function parseMount(flag: string, text: string): Mount {
@@ -60,6 +71,9 @@ export function parseMount(flag: string, text: string): Mount {
     else if (name === 'type') mount = { ...mount, kind: parseChoice(`${flag} type`, value, kinds) };
     else if (name === 'source') mount = { ...mount, source: value };
     else if (name === 'target') mount = { ...mount, target: value };
+    else if (name === 'volume-subpath') mount = { ...mount, subpath: cleanSubpath(value) };
+    else if (name === 'medium')
+      mount = { ...mount, isInMemory: parseChoice(`${flag} medium`, value, media) };
     else if (name === 'tmpfs-size')
       mount = { ...mount, tmpfsSizeBytes: parseBytes(`${flag} tmpfs-size`, value) };
     else if (name === 'tmpfs-mode') {
@@ -68,7 +82,7 @@ export function parseMount(flag: string, text: string): Mount {
     } else throw wrong(`unknown field '${key}': use ${fields.join(', ')}`);
   }
   if (mount.target === '') throw wrong('target is missing');
-  const isNamed = mount.kind === MountKind.BIND || mount.kind === MountKind.CLUSTER;
+  const isNamed = mount.kind !== MountKind.VOLUME && mount.kind !== MountKind.TMPFS;
   if (isNamed && mount.source === '') throw wrong('source is missing');
   if (mount.isExisting && (!isVolume(mount) || mount.source === ''))
     throw wrong('existing requires a named volume');
@@ -77,7 +91,8 @@ export function parseMount(flag: string, text: string): Mount {
   if (mount.isCopyDisabled && !isVolume(mount)) throw wrong('volume-nocopy requires type=volume');
   if (mount.kind === MountKind.TMPFS && mount.source !== '')
     throw wrong('source cannot be used with type=tmpfs');
-  if (mount.kind !== MountKind.TMPFS && mount.tmpfsSizeBytes + mount.tmpfsMode > 0)
+  const hasSize = mount.kind === MountKind.TMPFS || mount.kind === MountKind.SCRATCH;
+  if (!hasSize && mount.tmpfsSizeBytes + mount.tmpfsMode > 0)
     throw wrong('tmpfs-size and tmpfs-mode require type=tmpfs');
   return mount;
 }

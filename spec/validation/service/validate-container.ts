@@ -8,6 +8,7 @@ import { validateHooks } from './validate-hooks.ts';
 import { validateLabels } from '../validate-labels.ts';
 import { requireEach, requirePath, requireText, validateProcess } from './validate-process.ts';
 import { validateRuntimeOptions } from './validate-runtime-options.ts';
+import { validateScratch, validateSubpath } from './validate-task-mounts.ts';
 import { validateFiles } from '../validate-files.ts';
 import { limits } from '../../limits.ts';
 import { volumeNamePattern } from '../validate-volume.ts';
@@ -59,6 +60,9 @@ function validateMount(at: string, mount: Mount): void {
     throw invalid(at, `--mount ${target}: content and file require type=volume and volume-nocopy`);
   if (!/^(?:\w[\w.-]{0,254})?$/.test(mount.file))
     throw invalid(`${at}.file`, `--mount ${target}: use a file name without a directory`);
+  validateSubpath(at, mount);
+  validateScratch(at, mount);
+  if (mount.kind === MountKind.SCRATCH) return;
   if (mount.kind === MountKind.TMPFS) {
     if (mount.source !== '')
       throw invalid(`${at}.source`, `--mount ${target}: type=tmpfs takes no source`);

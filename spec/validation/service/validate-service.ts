@@ -22,6 +22,7 @@ import {
 } from '../placement/validate-placement.ts';
 import { validatePorts } from './validate-ports.ts';
 import { validateRoutes } from './validate-routes.ts';
+import { validateTaskMounts } from './validate-task-mounts.ts';
 import { validateAutoscale } from './validate-autoscale.ts';
 
 /** Settings of services whose tasks are not interchangeable. */
@@ -122,6 +123,7 @@ function validateTask(task: TaskSpec): void {
       `invalid --hostname ${quoted(task.hostname)}: use letters, digits, - and dots`,
     );
   validateAttachments(task);
+  validateTaskMounts(at, task);
   if (task.resources !== undefined) validateRequirements(task.resources);
   if (task.restart !== undefined) validateRestart(task.restart);
   if (task.placement !== undefined) validatePlacement(task.placement);

@@ -85,7 +85,6 @@ test('a field that cannot be honoured is refused by name, in one line with advic
     CreateMountpoint: inMount({ BindOptions: { CreateMountpoint: true } }),
     ReadOnlyNonRecursive: inMount({ BindOptions: { ReadOnlyNonRecursive: true } }),
     ReadOnlyForceRecursive: inMount({ BindOptions: { ReadOnlyForceRecursive: true } }),
-    Subpath: inMount({ VolumeOptions: { Subpath: 'a' } }),
     'DriverConfig.Name': inMount({ VolumeOptions: { DriverConfig: { Name: 'rexray' } } }),
     'DriverConfig.Options': inMount({ VolumeOptions: { DriverConfig: { Options: { o: 'a' } } } }),
     'TmpfsOptions.Options': inMount({ TmpfsOptions: { Options: [['exec']] } }),

@@ -24,6 +24,8 @@ export interface SpecContext extends ConfinementHost {
   readonly readOnlyFolders: ReadonlySet<string>;
   /** containerd's hard limit of open files; undefined if it is not known. */
   readonly openFilesMax: number | undefined;
+  /** The process namespace to join; undefined = a new one. */
+  readonly pidNamespacePath?: string | undefined;
 }
 
 /** Containers with the same value, i.e. the containers of one task, share a shim. */
@@ -32,7 +34,7 @@ const shimGroupAnnotation = 'io.containerd.runc.v2.group';
 function namespaces(plan: ContainerPlan, context: SpecContext): OciSpec['linux']['namespaces'] {
   const path = plan.networkNamespacePath;
   return [
-    { type: 'pid' },
+    { type: 'pid', ...(context.pidNamespacePath ? { path: context.pidNamespacePath } : {}) },
     { type: 'ipc' },
     { type: 'uts' },
     { type: 'mount' },
