@@ -19,7 +19,7 @@ const words: ReadonlyMap<string, ScalarNode['value']> = new Map([
 ]);
 
 /** `yes`, `no`, `on`, `off`, `22:22` and dates are strings; `0440` and `0o440` are octal. */
-function plainValue(text: string): ScalarNode['value'] {
+export function plainValue(text: string): ScalarNode['value'] {
   const word = words.get(text);
   if (word !== undefined) return word;
   if (!/^[-+.0-9]/.test(text)) return text;
@@ -52,19 +52,37 @@ interface Built {
   readonly cleared: readonly Path[];
 }
 
+/** How a kind of file differs from a Compose file. */
+export interface Dialect {
+  /** The lines of the file that precede the text. */
+  readonly linesBefore: number;
+  /** What a document should be. */
+  readonly expected: string;
+  /** Whether the last of several equal keys counts. Otherwise they are an error. */
+  readonly allowsDuplicates: boolean;
+}
+
+const compose: Dialect = {
+  linesBefore: 0,
+  expected: 'a map with top-level attributes such as services:',
+  allowsDuplicates: false,
+};
+
 export function parseDocuments(
   file: string,
   text: string,
   warn: (message: string, at: Place) => void,
+  { linesBefore, expected, allowsDuplicates } = compose,
 ): readonly YamlDocument[] {
   const lines = new LineCounter();
   const placeOf = (offset: number): Place => {
     const { line, col } = lines.linePos(offset);
-    return { file, line, column: col };
+    return { file, line: line + linesBefore, column: col };
   };
   const refuse = (excess: Excess | undefined): void => {
-    if (excess !== undefined)
-      throw problemAt({ file, ...positionIn(text, excess.offset) }, '', excess.cause);
+    if (excess === undefined) return;
+    const { line, column } = positionIn(text, excess.offset);
+    throw problemAt({ file, line: line + linesBefore, column }, '', excess.cause);
   };
   refuse(exceededLimit(text));
   // The failsafe schema leaves scalars as strings. The library's unique key check takes quadratic time.
@@ -79,13 +97,10 @@ export function parseDocuments(
       throw problemAt(placeOf(offset), '', `not valid YAML: ${message}`);
     }
     if (contents === null || (isScalar(contents) && contents.source === '')) return [];
-    const { node, cleared } = new TreeBuilder(placeOf, warn).build(contents, undefined);
+    const builder = new TreeBuilder(placeOf, warn, allowsDuplicates);
+    const { node, cleared } = builder.build(contents, undefined);
     if (node?.kind !== 'map')
-      throw problemAt(
-        placeOf(contents.range?.[0] ?? 0),
-        '',
-        'expected a map with top-level attributes such as services:',
-      );
+      throw problemAt(placeOf(contents.range?.[0] ?? 0), '', `expected ${expected}`);
     return [{ root: node, cleared }];
   });
 }
@@ -94,8 +109,14 @@ class TreeBuilder {
   readonly #placeOf: (offset: number) => Place;
   readonly #warn: (message: string, at: Place) => void;
   readonly #anchors = new Map<string, Built>();
+  readonly #allowsDuplicates: boolean;
 
-  constructor(placeOf: (offset: number) => Place, warn: (message: string, at: Place) => void) {
+  constructor(
+    placeOf: (offset: number) => Place,
+    warn: (message: string, at: Place) => void,
+    allowsDuplicates: boolean,
+  ) {
+    this.#allowsDuplicates = allowsDuplicates;
     this.#placeOf = placeOf;
     this.#warn = warn;
   }
@@ -155,7 +176,7 @@ class TreeBuilder {
       if (!isScalar(key)) throw problemAt(start, '', 'expected a key before the colon');
       const name = textOf(key);
       const first = places.get(name);
-      if (first !== undefined)
+      if (first !== undefined && !this.#allowsDuplicates)
         throw problemAt(
           start,
           '',
@@ -167,6 +188,8 @@ class TreeBuilder {
         merged.push(...mapsOf(built, start));
         continue;
       }
+      if (first !== undefined && !isSameScalar(entries.get(name), built.node))
+        this.#warn(`duplicate key '${name}': the one at line ${first.line} is ignored`, start);
       for (const path of built.cleared) cleared.push([name, ...path]);
       if (built.node !== undefined) entries.set(name, built.node);
     }
@@ -179,6 +202,9 @@ class TreeBuilder {
     return { node: { kind: 'map', entries, at }, cleared };
   }
 }
+
+const isSameScalar = (a: ComposeNode | undefined, b: ComposeNode | undefined): boolean =>
+  a?.kind === 'scalar' && b?.kind === 'scalar' && a.text === b.text;
 
 /** What `<<` merges: a map, or a list of maps where the first takes precedence. */
 function mapsOf(built: Built, at: Place): readonly Built[] {
