@@ -1,15 +1,30 @@
 /** Converts Kubernetes manifests to a stack. */
+import { ClusterError, UsageError } from '#lib';
 import { StackSpec } from '#proto';
 import type { ServiceSpec } from '#proto';
 import type { ConvertedStack } from '../compose/convert/stack-spec.ts';
-import type { Existing } from './context.ts';
+import { together } from '../compose/problem.ts';
+import { stackLabel } from '../stack-label.ts';
+import { checkedStack, requireNoInnerConflict } from '../validation/index.ts';
+import type { Context, Existing, KubernetesObject, Made, Workload } from './context.ts';
+import { checkHook, eventsOf, hookOf, isHook, isInstalledOnce, isKept, isTest } from './hooks.ts';
+import type { Hook } from './hooks.ts';
+import { namespaceOf, selectObjects, supportTables } from './kinds.ts';
+import type { Advise } from './kinds.ts';
+import { convertIngresses } from './network/ingress.ts';
+import { convertPolicies } from './network/policies.ts';
+import { reachOf, serviceWith } from './network/reach.ts';
+import { convertServices } from './network/services.ts';
+import { jsonOf } from './read/documents.ts';
+import type { Manifest } from './read/documents.ts';
+import { readObjects } from './read/objects.ts';
+import { checkUnread } from './read/unread.ts';
+import { Report } from './report.ts';
+import { bindingOf } from './roles.ts';
+import { convertWorkloads } from './workloads/index.ts';
 
-export interface Manifest {
-  /** As messages name it. For a chart, the template's path. */
-  readonly file: string;
-  /** YAML with any number of documents, or JSON. */
-  readonly text: string;
-}
+export type { Hook } from './hooks.ts';
+export type { Manifest } from './read/documents.ts';
 
 export interface ManifestOptions {
   readonly stack: string;
@@ -19,21 +34,12 @@ export interface ManifestOptions {
   readonly existing?: Existing | undefined;
   /** Converts workloads that are bound to a role, although there is no Kubernetes API for them to call. */
   readonly ignoresRoles?: boolean;
-  /** For a chart: the values that make a template render nothing, such as `rbac.create=false`. Asked only for refusals. */
+  /** How the user sets `ignoresRoles`. */
+  readonly rolesFlag?: string;
+  /** For a chart: the value that makes a template render nothing, such as `rbac.create=false`. Asked only for refusals. */
   readonly switchOf?: (file: string) => string | undefined;
   /** Gets the warnings of a conversion that fails. */
   readonly warn?: (text: string) => void;
-}
-
-/** A Job or Pod with `helm.sh/hook`, other than a test. */
-export interface Hook {
-  /** A job. It is not among the stack's services. */
-  readonly service: ServiceSpec;
-  /** As in `pre-install`. */
-  readonly events: readonly string[];
-  readonly weight: number;
-  /** As in `hook-succeeded`. */
-  readonly deletePolicies: readonly string[];
 }
 
 /** A service, volume, secret or config of the stack. */
@@ -52,11 +58,183 @@ export interface ConvertedManifests extends ConvertedStack {
   readonly installedOnce: readonly PartName[];
 }
 
+export interface ManifestObject {
+  readonly kind: string;
+  readonly name: string;
+  /** Empty if it names none. */
+  readonly namespace: string;
+  readonly file: string;
+  /** Without `status` and the cluster's records of it. As JSON, it is a manifest again. */
+  readonly value: unknown;
+}
+
+/** The objects that `convertManifests` would see. */
+export const splitManifests = (manifests: readonly Manifest[]): readonly ManifestObject[] =>
+  readObjects(manifests, new Report()).map(({ kind, name, namespace, root, annotations }) => {
+    const {
+      status: _,
+      metadata,
+      ...rest
+    } = (root.node && jsonOf(root.node)) as Record<string, object>;
+    const value = { ...rest, metadata: { ...metadata, annotations, managedFields: undefined } };
+    return { kind, name, namespace, file: root.at.file, value };
+  });
+
+function contextOf(
+  objects: readonly KubernetesObject[],
+  namespace: string,
+  { stack, existing }: ManifestOptions,
+  { attempt }: Report,
+): Context {
+  const byKind = Map.groupBy(objects, ({ kind }) => kind);
+  const byTitle = new Map(objects.map((object) => [object.title, object]));
+  return {
+    stack,
+    namespace,
+    existing,
+    attempt,
+    all: (...kinds) =>
+      kinds
+        .flatMap((kind) => byKind.get(kind) ?? [])
+        .sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name)),
+    find: (kind, name) => byTitle.get(`${kind}/${name}`),
+  };
+}
+
+function checkRoles(workload: Workload, context: Context, options: ManifestOptions): void {
+  const bound = bindingOf(workload, context);
+  if (bound === undefined) return;
+  const { root } = workload.object;
+  if (options.ignoresRoles === true) {
+    root.note('is bound to a role, but there is no Kubernetes API: what needs it will fail');
+    return;
+  }
+  const value = options.switchOf?.(bound.binding.root.at.file);
+  const off = value === undefined ? 'remove the binding' : `set ${value}`;
+  const override = options.rolesFlag === undefined ? '' : `, or use ${options.rolesFlag}`;
+  throw root.problem(
+    `needs the Kubernetes API, which does not exist here (${bound.binding.title} grants ${bound.grant}): if it works without, ${off}${override}`,
+  );
+}
+
+/** Runs the managers' checks, and says which object their errors are about. */
+function validate(spec: StackSpec, parts: readonly Made<PartName>[]): void {
+  try {
+    requireNoInnerConflict(checkedStack(spec));
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    const [, type, name, cause = ''] = /^(\w+) '?([^\s:']+)'?:? (.*)$/s.exec(error.message) ?? [];
+    const part = parts.findLast(
+      ({ made }) => made.name === name && made.type === type?.replace('test', 'service'),
+    );
+    if (part === undefined) throw new UsageError(error.message);
+    throw part.object.root.problem(cause.startsWith('is ') ? error.message : cause);
+  }
+}
+
+interface Parts {
+  readonly services: readonly Made<ServiceSpec>[];
+  readonly volumes: readonly Made<StackSpec['volumes'][number]>[];
+  readonly secrets: readonly Made<StackSpec['secrets'][number]>[];
+  readonly configs: readonly Made<StackSpec['configs'][number]>[];
+}
+
+function convertObjects(
+  context: Context,
+  options: ManifestOptions,
+  report: Report,
+  advise: Advise,
+): Parts {
+  const { workloads, secrets, configs, volumes } = convertWorkloads(context);
+  // What selects a refused workload would only add confusing messages.
+  const isComplete = !report.hasProblems;
+  for (const workload of workloads)
+    context.attempt(workload.object, () => {
+      checkRoles(workload, context, options);
+      if (isHook(workload.object)) checkHook(workload.object, workload.service);
+    });
+  const reaches = workloads.map(reachOf);
+  const network = { ...context, reaches, advise };
+  if (!isComplete)
+    for (const { root } of context.all('Service', 'Ingress', 'NetworkPolicy')) root.ignore();
+  const certificates = isComplete
+    ? convertIngresses(network, convertServices(network), secrets)
+    : [];
+  if (isComplete) convertPolicies(network);
+  const services = reaches.map((reach) => ({
+    object: reach.workload.object,
+    made: serviceWith(reach, context.namespace),
+  }));
+  return { services, volumes, configs, secrets: [...secrets, ...certificates] };
+}
+
+function assemble({ stack, namespace }: Context, parts: Parts, report: Report): ConvertedManifests {
+  const services = parts.services.filter(({ object }) => !report.hasFailed(object));
+  const madeOf = <T>(list: readonly Made<T>[]): readonly T[] => list.map(({ made }) => made);
+  const spec = StackSpec.create({
+    name: stack,
+    namespace,
+    labels: { [stackLabel]: stack },
+    services: madeOf(services.filter(({ object }) => !isHook(object))),
+    tests: madeOf(services.filter(({ object }) => eventsOf(object).includes('test'))),
+    volumes: madeOf(parts.volumes),
+    secrets: madeOf(parts.secrets),
+    configs: madeOf(parts.configs),
+  });
+  const hooks = services
+    .filter(({ object }) => isHook(object) && !isTest(object))
+    .map(({ object, made }) => hookOf(object, made))
+    .sort((a, b) => a.weight - b.weight || (a.service.name < b.service.name ? -1 : 1));
+  const names: readonly Made<PartName>[] = [
+    ...services.map(
+      ({ object, made }) => ({ object, made: { type: 'service', name: made.name } }) as const,
+    ),
+    ...parts.volumes.map(
+      ({ object, made }) => ({ object, made: { type: 'volume', name: made.name } }) as const,
+    ),
+    ...(['secret', 'config'] as const).flatMap((type) =>
+      parts[`${type}s`].map(({ object, made }) => ({
+        object,
+        made: { type, name: made.spec?.name ?? '' },
+      })),
+    ),
+  ];
+  validate({ ...spec, services: madeOf(services.filter(({ object }) => !isTest(object))) }, names);
+  const files = names.filter(({ made }) => made.type === 'secret' || made.type === 'config');
+  return {
+    spec,
+    warnings: report.warnings,
+    namespace,
+    hooks,
+    kept: madeOf(names.filter(({ object }) => isKept(object))),
+    installedOnce: madeOf(files.filter(({ object }) => isInstalledOnce(object))),
+  };
+}
+
 /** The result has passed `checkedStack`. Throws a usage error with all problems, each with file and line. */
 export function convertManifests(
-  _manifests: readonly Manifest[],
-  { stack, namespace = 'default' }: ManifestOptions,
+  manifests: readonly Manifest[],
+  options: ManifestOptions,
 ): ConvertedManifests {
-  const spec = StackSpec.create({ name: stack });
-  return { spec, warnings: [], namespace, hooks: [], kept: [], installedOnce: [] };
+  const report = new Report();
+  const advise: Advise = (field, cause) => {
+    const value = options.switchOf?.(field.at.file);
+    return value === undefined ? cause : `${cause}; ${value} turns this object off`;
+  };
+  try {
+    const { converted, others } = selectObjects(readObjects(manifests, report), report, advise);
+    const namespace = namespaceOf(converted, options.namespace, report);
+    const context = contextOf([...converted, ...others], namespace, options, report);
+    const parts = convertObjects(context, options, report, advise);
+    for (const object of converted.filter((one) => !report.hasFailed(one)))
+      context.attempt(object, () => {
+        const problems = checkUnread(object.root, supportTables);
+        if (problems.length > 0) throw together(problems);
+      });
+    report.check();
+    return assemble(context, parts, report);
+  } catch (error) {
+    for (const warning of report.warnings) options.warn?.(warning);
+    throw error;
+  }
 }

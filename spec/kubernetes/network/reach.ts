@@ -1,0 +1,56 @@
+/** What Services, Ingresses and NetworkPolicies add to the service of a workload. */
+import { EndpointSpec, NetworkAttachmentConfig } from '#proto';
+import type { DnsName, MappedPort, PortConfig, Route, ServiceSpec } from '#proto';
+import { namespaceNetwork } from '../../namespace.ts';
+import type { Context, Workload } from '../context.ts';
+import type { Advise } from '../kinds.ts';
+
+export interface Reach {
+  readonly workload: Workload;
+  readonly names: DnsName[];
+  readonly portMap: MappedPort[];
+  readonly published: PortConfig[];
+  readonly routes: Route[];
+  affinitySeconds: number;
+  /** Undefined = everyone. */
+  allowFrom: readonly string[] | undefined;
+}
+
+export interface NetworkContext extends Context {
+  readonly reaches: readonly Reach[];
+  readonly advise: Advise;
+}
+
+export const reachOf = (workload: Workload): Reach => ({
+  workload,
+  names: [],
+  portMap: [],
+  published: [],
+  routes: [],
+  affinitySeconds: 0,
+  allowFrom: undefined,
+});
+
+export const isOnHost = ({ workload }: Reach): boolean =>
+  workload.service.task?.networks.some(({ network }) => network === 'host') === true;
+
+export function serviceWith(reach: Reach, namespace: string): ServiceSpec {
+  const { service } = reach.workload;
+  if (service.task === undefined || isOnHost(reach)) return service;
+  const own = NetworkAttachmentConfig.create({
+    network: namespaceNetwork(namespace),
+    isIsolated: reach.allowFrom !== undefined,
+  });
+  return {
+    ...service,
+    task: { ...service.task, networks: [own] },
+    endpoint: EndpointSpec.create({
+      ports: [...(service.endpoint?.ports ?? []), ...reach.published],
+      portMap: reach.portMap,
+      dnsNames: reach.names,
+      sessionAffinitySeconds: reach.affinitySeconds,
+    }),
+    routes: reach.routes,
+    allowFrom: reach.allowFrom ?? [],
+  };
+}
