@@ -15,12 +15,13 @@ export function networkSections(
 ): readonly string[] {
   const nameOf = (id: string): string => names.get(id) ?? id;
   const { dns, hosts = [], networks = [] } = spec?.task ?? {};
-  const attachments = networks.map(({ network, aliases, addresses }): Line => {
+  const attachments = networks.map(({ network, aliases, addresses, isIsolated }): Line => {
     const vip = endpoint?.virtualAddresses.find(({ networkId }) => networkId === network);
     const words = [
       vip === undefined ? '' : ['vip', vip.address, vip.addressV6].join(' ').trimEnd(),
       aliases.length === 0 ? '' : `aliases ${aliases.join(' ')}`,
       addresses.length === 0 ? '' : `fixed ${addresses.join(' ')}`,
+      isIsolated ? 'isolated' : '',
     ];
     return [nameOf(network), words.filter((one) => one !== '').join(', ') || '-'];
   });

@@ -234,7 +234,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   }),
   fields(
     proto.NetworkAttachmentConfig,
-    '',
+    'isIsolated',
     { network: (_, attachment) => networkAccess(attachment) },
     'aliases addresses',
   ),

@@ -159,6 +159,7 @@ export function serviceOn(
     networkId,
     serviceId: service.id,
     name: service.spec?.name ?? '',
+    isIsolated: attachment?.isIsolated === true,
     mode: service.spec?.endpoint?.mode ?? EndpointMode.VIP,
     address: own?.address ?? '',
     addressV6: own?.addressV6 ?? '',

@@ -28,6 +28,11 @@ export function resolveNetworks(tx: ReadTransaction, spec: ServiceSpec): Service
       'spec.task.networks',
       `duplicate --network ${tx.get('network', twice.network)?.spec?.name ?? twice.network}`,
     );
+  if (networks.some((one) => one.isIsolated && !tx.get('network', one.network)?.spec?.namespace))
+    throw invalid(
+      'spec.task.networks',
+      '--network isolated needs a network with a namespace: omit it, or create the network with --isolated',
+    );
   const allowFrom = spec.allowFrom.flatMap((ref) => {
     // A service's own tasks are always allowed.
     if (ref === spec.name) return [];

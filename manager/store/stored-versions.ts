@@ -19,6 +19,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'RegistryLogin.isShared': 4,
   'Cluster.logDrains': 5,
   'ClusterSpec.logs': 5,
+  'NetworkAttachmentConfig.isIsolated': 5,
   'ClusterSpec.images': 1,
   'ContainerSpec.hasInit': 1,
   'ContainerSpec.health': 1,

@@ -15894,6 +15894,7 @@ export interface NetworkService {
   readonly sessionAffinitySeconds: number;
   readonly allowFromIds: readonly string[];
   readonly routedPorts: readonly number[];
+  readonly isIsolated: boolean;
   readonly portMap: readonly MappedPort[];
   readonly dnsNames: readonly DnsName[];
   readonly isGuest: boolean;
@@ -15912,12 +15913,13 @@ export const NetworkService: MessageCodec<NetworkService> = {
     { name: 'sessionAffinitySeconds', number: 9, type: 'uint32', shape: 'one' },
     { name: 'allowFromIds', number: 10, type: 'string', shape: 'list' },
     { name: 'routedPorts', number: 11, type: 'uint32', shape: 'list' },
+    { name: 'isIsolated', number: 300, type: 'bool', shape: 'one' },
     { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
     { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
     { name: 'isGuest', number: 332, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], portMap: [], dnsNames: [], isGuest: false, ...init };
+    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], isIsolated: false, portMap: [], dnsNames: [], isGuest: false, ...init };
   },
   write(m, w) {
     if (m.networkId !== '') w.uint32(10).string(m.networkId);
@@ -15935,6 +15937,7 @@ export const NetworkService: MessageCodec<NetworkService> = {
       for (const v of m.routedPorts) w.uint32(v);
       w.ldelim();
     }
+    if (m.isIsolated !== false) w.uint32(2400).bool(m.isIsolated);
     for (const v of m.portMap) MappedPort.write(v, w.uint32(2642).fork()).ldelim();
     for (const v of m.dnsNames) DnsName.write(v, w.uint32(2650).fork()).ldelim();
     if (m.isGuest !== false) w.uint32(2656).bool(m.isGuest);
@@ -15985,6 +15988,9 @@ export const NetworkService: MessageCodec<NetworkService> = {
             const stop = r.uint32() + r.pos;
             while (r.pos < stop) m.routedPorts.push(r.uint32());
           } else m.routedPorts.push(r.uint32());
+          break;
+        case 300:
+          m.isIsolated = r.bool();
           break;
         case 330:
           m.portMap.push(MappedPort.read(r, r.uint32() + r.pos));
@@ -25293,6 +25299,7 @@ export interface NetworkAttachmentConfig {
   readonly network: string;
   readonly aliases: readonly string[];
   readonly addresses: readonly string[];
+  readonly isIsolated: boolean;
 }
 export const NetworkAttachmentConfig: MessageCodec<NetworkAttachmentConfig> = {
   typeName: 'tessera.v1.NetworkAttachmentConfig',
@@ -25300,14 +25307,16 @@ export const NetworkAttachmentConfig: MessageCodec<NetworkAttachmentConfig> = {
     { name: 'network', number: 1, type: 'string', shape: 'one' },
     { name: 'aliases', number: 2, type: 'string', shape: 'list' },
     { name: 'addresses', number: 3, type: 'string', shape: 'list' },
+    { name: 'isIsolated', number: 300, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { network: '', aliases: [], addresses: [], ...init };
+    return { network: '', aliases: [], addresses: [], isIsolated: false, ...init };
   },
   write(m, w) {
     if (m.network !== '') w.uint32(10).string(m.network);
     for (const v of m.aliases) w.uint32(18).string(v);
     for (const v of m.addresses) w.uint32(26).string(v);
+    if (m.isIsolated !== false) w.uint32(2400).bool(m.isIsolated);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25328,6 +25337,9 @@ export const NetworkAttachmentConfig: MessageCodec<NetworkAttachmentConfig> = {
           break;
         case 3:
           m.addresses.push(r.string());
+          break;
+        case 300:
+          m.isIsolated = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -120,7 +120,10 @@ function within(
   sources: readonly Source[],
   { nodeId, absent }: PathOptions,
 ): readonly TaskPath[] {
-  if (network.isIngress || network.spec?.isIsolated === true) return [];
+  const isIsolated =
+    network.spec?.isIsolated === true ||
+    view.services.values().some((one) => one.isIsolated && one.networkId === network.id);
+  if (network.isIngress || isIsolated) return [];
   const found = sources.flatMap(({ namespacePath, links }) =>
     links
       .filter(({ networkId }) => networkId === network.id)

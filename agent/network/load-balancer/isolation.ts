@@ -1,6 +1,6 @@
 /**
- * Access control on isolated networks: for each service with tasks on this host, the set of addresses that may connect to
- * them: its own addresses and those of the services it allows. Pure.
+ * Access control on isolated networks, and for isolated services: for each service with tasks on this host, the set of
+ * addresses that may connect to them: its own addresses and those of the services it allows. Pure.
  */
 import type { Endpoint, Network, NetworkService } from '#proto';
 import { serviceKey } from '../view/view.ts';
@@ -20,8 +20,10 @@ interface Guarded {
 export class Isolation {
   readonly #contents: TableContents;
   readonly #nodeId: string;
-  /** CIDRs by isolated network. */
+  /** CIDRs by network. */
   readonly #subnets = new Map<string, readonly string[]>();
+  /** Ids of networks, and keys of services. */
+  readonly #isolated = new Set<string>();
   /** By service key, then task. */
   readonly #endpoints = new Map<string, Map<string, Endpoint>>();
   readonly #allowed = new Map<string, readonly string[]>();
@@ -35,10 +37,9 @@ export class Isolation {
   }
 
   setNetwork(id: string, network: Network | undefined): void {
-    const subnets = network?.spec?.isIsolated
-      ? (network.allocation?.subnets ?? []).map(({ subnet }) => subnet)
-      : undefined;
-    if (this.#subnets.get(id)?.join() === subnets?.join()) return;
+    const subnets = network && (network.allocation?.subnets ?? []).map(({ subnet }) => subnet);
+    const isFlipped = this.#setIsolated(id, network?.spec?.isIsolated === true);
+    if (!isFlipped && this.#subnets.get(id)?.join() === subnets?.join()) return;
     const keys = [...this.#endpoints.keys()].filter((key) => key.startsWith(`${id}/`));
     for (const key of keys) this.#stopGuard(key);
     if (subnets === undefined) this.#subnets.delete(id);
@@ -48,7 +49,8 @@ export class Isolation {
 
   setService(key: string, service: NetworkService | undefined): void {
     const ids = service?.allowFromIds ?? [];
-    if ((this.#allowed.get(key) ?? []).join() === ids.join()) return;
+    const isFlipped = this.#setIsolated(key, service?.isIsolated === true);
+    if (!isFlipped && (this.#allowed.get(key) ?? []).join() === ids.join()) return;
     this.#stopGuard(key);
     if (ids.length === 0) this.#allowed.delete(key);
     else this.#allowed.set(key, ids);
@@ -58,6 +60,14 @@ export class Isolation {
   setEndpoint(old: Endpoint | undefined, now: Endpoint | undefined): void {
     if (old !== undefined) this.#removeEndpoint(old);
     if (now !== undefined) this.#addEndpoint(now);
+  }
+
+  /** Returns whether that is a change. */
+  #setIsolated(key: string, isIsolated: boolean): boolean {
+    if (!isIsolated) return this.#isolated.delete(key);
+    const isNew = !this.#isolated.has(key);
+    this.#isolated.add(key);
+    return isNew;
   }
 
   #addEndpoint(endpoint: Endpoint): void {
@@ -86,9 +96,10 @@ export class Isolation {
     if (this.#guarded.has(key) && this.#localOf(key).length === 0) this.#stopGuard(key);
   }
 
-  /** Starts guarding a service if its network is isolated and it has tasks here. */
+  /** Starts guarding a service if it or its network is isolated, and it has tasks here. */
   #startGuard(key: string): void {
     const networkId = key.slice(0, key.indexOf('/'));
+    if (!this.#isolated.has(networkId) && !this.#isolated.has(key)) return;
     const subnets = this.#subnets.get(networkId);
     const local = this.#localOf(key);
     if (subnets === undefined || local.length === 0 || this.#guarded.has(key)) return;

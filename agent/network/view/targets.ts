@@ -33,8 +33,11 @@ export function isRouted(view: NetworkView, task: Task): boolean {
 /** Why the task must not run on a host that cannot enforce isolation because of `problem`; empty = it may. */
 export function isolationError(view: NetworkView, task: Task, problem: string): string {
   if (problem === '') return '';
-  const specs = task.networks.map(({ networkId }) => view.networks.get(networkId)?.spec);
-  const isolated = specs.find((spec) => spec?.isIsolated === true);
+  const [isolated] = task.networks.flatMap(({ networkId }) => {
+    const spec = view.networks.get(networkId)?.spec;
+    const own = view.services.get(serviceKey(networkId, task.serviceId));
+    return spec !== undefined && (spec.isIsolated || own?.isIsolated === true) ? [spec] : [];
+  });
   return isolated === undefined
     ? ''
     : `this node cannot isolate network ${isolated.name}: ${problem}`;

@@ -5,7 +5,7 @@ import { UsageError } from '#lib';
 import { editTask } from '../edit.ts';
 import type { ListSetting } from './list-setting.ts';
 import { merged, textList } from './list-setting.ts';
-import { parseFields } from '../../scalars/key-value.ts';
+import { parseBoolean, parseFields } from '../../scalars/key-value.ts';
 import { routeUrl } from '../route-url.ts';
 import { parseRoute, parseRouteUrl } from '../syntax/route.ts';
 
@@ -14,19 +14,21 @@ export function parseNetwork(flag: string, text: string): NetworkAttachmentConfi
   if (text === '') throw new UsageError(`${flag} '': network name missing`);
   if (!text.includes('=')) return NetworkAttachmentConfig.create({ network: text });
   let network = '';
+  let isIsolated = false;
   const aliases: string[] = [];
   const addresses: string[] = [];
   for (const [key, value = ''] of parseFields(flag, text)) {
     if (key === 'name') network = value;
     else if (key === 'alias') aliases.push(value);
     else if (key === 'ip') addresses.push(value);
+    else if (key === 'isolated') isIsolated = parseBoolean(`${flag} isolated`, value || 'true');
     else
       throw new UsageError(
-        `${flag} '${text}': unknown field '${key}': use name, alias, ip (one for each slot)`,
+        `${flag} '${text}': unknown field '${key}': use name, alias, ip (one for each slot), isolated`,
       );
   }
   if (network === '') throw new UsageError(`${flag} '${text}': name is missing`);
-  return NetworkAttachmentConfig.create({ network, aliases, addresses });
+  return NetworkAttachmentConfig.create({ network, aliases, addresses, isIsolated });
 }
 
 type DnsField = 'nameservers' | 'search' | 'options';
