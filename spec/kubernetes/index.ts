@@ -173,7 +173,6 @@ function assemble({ stack, namespace }: Context, parts: Parts, report: Report): 
   const madeOf = <T>(list: readonly Made<T>[]): readonly T[] => list.map(({ made }) => made);
   const spec = StackSpec.create({
     name: stack,
-    namespace,
     labels: { [stackLabel]: stack },
     services: madeOf(services.filter(({ object }) => !isHook(object))),
     tests: madeOf(services.filter(({ object }) => eventsOf(object).includes('test'))),

@@ -3,6 +3,7 @@ import { backoffMs, ClusterError, deferred, durationBuckets, messageOf, withDead
 import type { NetworkAddress, PortConfig } from '#proto';
 import type { OnTableWritten } from '../../host/problems/rejected-tables.ts';
 import type { NetworkConsumer, ViewSource } from '../view/consumer.ts';
+import { serviceKey } from '../view/view.ts';
 import type { NetworkView, ViewChanges } from '../view/view.ts';
 import type { ReleasedBatch } from './released-addresses.ts';
 import { bareAddresses } from './addresses.ts';
@@ -195,9 +196,19 @@ export class LoadBalancer implements NetworkConsumer {
     );
   }
 
-  /** False for an address on an isolated network that has no rules yet. */
+  /** False for an address that has no rules yet, if its network or its service is isolated, or may turn out to be. */
   #isGuarded({ networkId, address }: NetworkAddress): boolean {
-    if (this.#view?.networks.get(networkId)?.spec?.isIsolated !== true) return true;
+    const view = this.#view;
+    const spec = view?.networks.get(networkId)?.spec;
+    if (view === undefined || spec === undefined) return true;
+    if (!spec.isIsolated) {
+      if (spec.namespace === '') return true;
+      const own = view.endpoints
+        .values()
+        .find((one) => one.networkId === networkId && one.address === address);
+      if (own === undefined) return false;
+      if (view.services.get(serviceKey(networkId, own.serviceId))?.isIsolated !== true) return true;
+    }
     const guarded = this.#rules.contents.elements.get('guarded4');
     return bareAddresses(address, '').every((one) => guarded?.has(one.address) === true);
   }

@@ -1,6 +1,6 @@
 /** Ingresses become routes of the workloads behind their Services. */
 import { ClusterError } from '#lib';
-import { BackendProtocol, Protocol, Route, SecretSpec, StackSecret, isJobSpec } from '#proto';
+import { BackendProtocol, Protocol, Route, SecretSpec, StackSecret } from '#proto';
 import { changeAll } from '../../compose/problem.ts';
 import { keyLabel, nameLabel, namespaceLabel } from '../../namespace.ts';
 import { asciiHost, normalPath, routeUrl } from '../../service/route-url.ts';
@@ -9,6 +9,7 @@ import type { KubernetesObject, Made } from '../context.ts';
 import type { Field } from '../read/field.ts';
 import { checkClass, readAnnotations } from './annotations.ts';
 import type { Annotated, Lookups } from './annotations.ts';
+import { isJob } from './reach.ts';
 import type { NetworkContext } from './reach.ts';
 import type { ServicePorts, Target } from './services.ts';
 
@@ -44,7 +45,7 @@ function backendOf(
   if (ports === undefined) return undefined;
   const port = ports.find((one) => one.port === wanted || one.name === wanted);
   const [target, second] = port?.targets ?? [];
-  if (port === undefined || target === undefined || isJobSpec(target.reach.workload.service))
+  if (port === undefined || target === undefined || isJob(target.reach.workload))
     throw field.problem(`port ${wanted} of Service/${name} leads to no workload of this stack`);
   if (second !== undefined)
     throw field.problem(

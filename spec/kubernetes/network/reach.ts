@@ -31,6 +31,8 @@ export const reachOf = (workload: Workload): Reach => ({
   allowFrom: undefined,
 });
 
+export const isJob = ({ service }: Workload): boolean => service.mode?.kind === 'replicatedJob';
+
 export const isOnHost = ({ workload }: Reach): boolean =>
   workload.service.task?.networks.some(({ network }) => network === 'host') === true;
 

@@ -1,13 +1,12 @@
 /** Services become names and ports of the workloads that they select. */
 import { DnsName, DnsNameKind, MappedPort, PortConfig, Protocol, PublishMode } from '#proto';
-import { isJobSpec } from '#proto';
 import { portMax } from '../../limits.ts';
 import type { KubernetesObject } from '../context.ts';
 import { isHook } from '../hooks.ts';
 import type { Field } from '../read/field.ts';
 import { isSaved } from '../read/objects.ts';
 import { labelsSelector } from '../selector.ts';
-import { isOnHost } from './reach.ts';
+import { isJob, isOnHost } from './reach.ts';
 import type { NetworkContext, Reach } from './reach.ts';
 
 export interface Target {
@@ -33,9 +32,7 @@ function selected({ root, name }: KubernetesObject, { reaches }: NetworkContext)
   const matches = labelsSelector(selector);
   const all = reaches.filter(({ workload }) => !selector.isEmpty && matches(workload.podLabels));
   const own = all.filter(({ workload }) => !isHook(workload.object));
-  const servers = own.filter(
-    ({ workload }) => !isJobSpec(workload.service) || workload.subdomain === name,
-  );
+  const servers = own.filter(({ workload }) => !isJob(workload) || workload.subdomain === name);
   const chosen = servers.length > 0 ? servers : own;
   if (chosen.length === 0)
     selector.note('selects no workload of this stack, so the name does not resolve');

@@ -80,7 +80,7 @@ function stackSpec(stack: string, port: number, round: number): StackSpec {
   });
   const task = TaskSpec.create({
     containers: [container],
-    networks: [{ network, aliases: [], addresses: [] }],
+    networks: [{ network, aliases: [], addresses: [], isIsolated: false }],
     resources: oneCpu,
   });
   const ports = [PortConfig.create({ targetPort: 80, publishedPort: port })];
@@ -451,7 +451,7 @@ test('conflicts with hidden objects are refused without naming them', async (t) 
     secrets: [{ source: 'shop_open', name: '', target: '', uid: 0, gid: 0, env: '' }],
     mounts: [Mount.create({ kind: MountKind.CLUSTER, source: 'shop_open', target: '/open' })],
   });
-  const networks = [{ network: 'shop_open', aliases: [], addresses: [] }];
+  const networks = [{ network: 'shop_open', aliases: [], addresses: [], isIsolated: false }];
   const task = TaskSpec.create({ containers: [container], networks });
   await change(root, 'zebra-loose', (spec) => ({ ...spec, task }));
   const { endpoint } = stored('zebra_web')?.spec ?? {};
@@ -472,7 +472,7 @@ test('conflicts with hidden objects are refused without naming them', async (t) 
 
 test('a service keeps what an admin has given it from outside its stack', async (t) => {
   const { as, change, control, stored } = await twoStacks();
-  const networks = [{ network: 'zebra_net', aliases: [], addresses: [] }];
+  const networks = [{ network: 'zebra_net', aliases: [], addresses: [], isIsolated: false }];
   await change(root, 'shop_web', (spec) => ({
     ...spec,
     allowFrom: ['zebra_web'],

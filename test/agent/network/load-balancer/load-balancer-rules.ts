@@ -288,6 +288,21 @@ test('on an isolated network only allowed services reach the tasks of this node'
   t.false(world.table?.kinds.has('allowed4_n1_s0'));
 });
 
+test('an isolated service is guarded on a network that is not, and its neighbours are not', (t) => {
+  const world = new World();
+  const isolated = service(1, 0, { isIsolated: true, allowFromIds: ['s1'] });
+  world.update({
+    isFull: true,
+    networks: [network(1)],
+    services: [isolated, service(1, 1), service(1, 2)],
+    endpoints: [endpoint(1, 0, 1), endpoint(1, 1, 3), endpoint(1, 2, 5), endpoint(1, 2, 9)],
+  });
+  t.deepEqual(world.map('guarded4'), { '10.0.1.21': 'goto guard4_n1_s0' });
+  t.deepEqual(Object.keys(world.map('allowed4_n1_s0')), ['10.0.1.21', '10.0.1.23']);
+  world.update({ services: [{ ...isolated, isIsolated: false }] });
+  t.deepEqual(world.map('guarded4'), {});
+});
+
 test('on the ingress network the tasks of this node are reached at published ports only', (t) => {
   const world = new World();
   const port = (publishedPort: number, targetPort: number, protocol: Protocol = Protocol.TCP) =>
@@ -372,8 +387,9 @@ const message = fc.oneof(
         affinity: fc.constantFrom(0, 0, 60),
         from: fc.subarray(['s0', 's1', 's2', 's3']),
         hasVip: fc.boolean(),
+        isIsolated: fc.boolean(),
       })
-      .map(({ n, id, hasPort, affinity, from, hasVip }) => ({
+      .map(({ n, id, hasPort, affinity, from, hasVip, isIsolated }) => ({
         services: [
           service(n, id, {
             ...(hasVip ? {} : { address: '', addressV6: '' }),
@@ -382,6 +398,7 @@ const message = fc.oneof(
               : [],
             sessionAffinitySeconds: affinity,
             allowFromIds: from,
+            isIsolated,
           }),
         ],
       })),

@@ -150,6 +150,21 @@ test('a task on an isolated network waits until its address is guarded', async (
   instance.loadBalancer.close();
 });
 
+test('in a namespace a task waits to learn that its service is isolated, and to be guarded', async (t) => {
+  const { clock, host, instance, update } = world();
+  const spec = NetworkSpec.create({ namespace: 'shop' });
+  const network = Network.create({ id: 'n', spec, allocation: NetworkAllocation.create() });
+  await update({ isFull: true, networks: [network] });
+  const guarded = instance.loadBalancer
+    .waitForRules(addresses, signal)
+    .then(() => host.table?.elements.get('guarded4')?.has('10.0.1.11'));
+  await clock.advance(1_000);
+  await update({ services: [{ ...service(), isIsolated: true }], endpoints: [task(1)] });
+  await clock.advance(1_000);
+  t.true(await guarded);
+  instance.loadBalancer.close();
+});
+
 test('traffic is routed to new tasks once their links are ready, or after a deadline', async (t) => {
   for (const isReady of [true, false]) {
     const { clock, host, instance } = world();
