@@ -10,7 +10,9 @@ import { readChartYaml } from '#spec/chart/chart';
 import { overlay } from '#spec/chart/values';
 import type { Values } from '#spec/chart/values';
 import type { ChartEnvironment } from '#spec/chart/chart-functions-io';
+import { certificateFunctions } from '#spec/chart/functions/certificates-io';
 import { digestFunctions } from '#spec/chart/functions/digests-io';
+import { passwordFunctions } from '#spec/chart/functions/passwords-io';
 
 export interface ValueFlags {
   readonly values?: readonly string[];
@@ -84,4 +86,4 @@ async function contentOf(cli: Cli, file: unknown): Promise<unknown> {
   throw new UsageError(`${path}: ${content.problem}`);
 }
 
-export const chartEnvironment: ChartEnvironment = { functions: digestFunctions, nameOf: flagOf };
+export const chartEnvironment: ChartEnvironment = { functions: digestFunctions, slowFunctions: { ...certificateFunctions, ...passwordFunctions }, nameOf: flagOf };

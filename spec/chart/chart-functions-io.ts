@@ -1,5 +1,5 @@
-/** The functions available in chart templates: Helm's, and sprig's except for cryptography and host access. */
-import { messageOf } from '#lib';
+/** The functions available in chart templates: Helm's and sprig's. */
+import { ClusterError, messageOf } from '#lib';
 import { TemplateSet } from '../template/template-set.ts';
 import type { TemplateSetOptions } from '../template/template-set.ts';
 import type { TemplateFunction, TemplateFunctions } from '../template/values.ts';
@@ -8,6 +8,7 @@ import { dateFunctions } from './functions/dates-io.ts';
 import { dictFunctions } from './functions/dicts.ts';
 import { durationFunctions } from './functions/durations.ts';
 import { encodingFunctions } from './functions/encoding.ts';
+import { kubernetesFunctions } from './functions/kubernetes.ts';
 import { listFunctions } from './functions/lists.ts';
 import { logicFunctions } from './functions/logic.ts';
 import { numberFunctions } from './functions/numbers.ts';
@@ -47,6 +48,7 @@ const withArities = (functions: TemplateFunctions): TemplateFunctions =>
 export { put } from './functions/arguments.ts';
 export { toYaml } from './functions/encoding.ts';
 export { globExpression, linearExpression } from './functions/expressions.ts';
+export { toHelmYaml } from './functions/kubernetes.ts';
 export { matchesVersion } from './functions/versions.ts';
 export { parseYaml } from './functions/yaml.ts';
 
@@ -68,6 +70,8 @@ const functions: TemplateFunctions = withArities({
 export interface ChartEnvironment {
   /** Those that need the platform's cryptography: for Node.js, functions/digests-io.ts. */
   readonly functions?: TemplateFunctions;
+  /** The same for Kubernetes charts only: functions/certificates-io.ts and passwords-io.ts. */
+  readonly slowFunctions?: TemplateFunctions;
   readonly nameOf?: NameOf;
 }
 
@@ -92,9 +96,30 @@ export interface ChartTemplateOptions
   readonly lookup?: Lookup | undefined;
 }
 
+/** One call can take a second, which the limit on steps does not see. */
+const slowCallsMax = 200;
+
+function withCallLimit(slow: TemplateFunctions): TemplateFunctions {
+  let calls = 0;
+  const limited =
+    (call: TemplateFunction): TemplateFunction =>
+    (...args) => {
+      if (++calls <= slowCallsMax) return call(...args);
+      throw new ClusterError(
+        'LIMIT_EXCEEDED',
+        `a chart can make at most ${slowCallsMax} keys, certificates and password hashes`,
+      );
+    };
+  return Object.fromEntries(Object.entries(slow).map(([name, call]) => [name, limited(call)]));
+}
+
+/** Helm removes this only from the result of a whole template or of `tpl`, so conditions and checksums see it. */
+export const withoutNoValue = (rendered: string): string => rendered.replaceAll('<no value>', '');
+
 /** Templates with these functions, `include` and `tpl`. */
 export function chartTemplates(options: ChartTemplateOptions = {}): TemplateSet {
   const { onRefusal, nameOf = plainName } = options;
+  const isKubernetes = options.format === 'kubernetes';
   const lenient =
     (name: 'required' | 'fail'): TemplateFunction =>
     (...args) => {
@@ -111,17 +136,24 @@ export function chartTemplates(options: ChartTemplateOptions = {}): TemplateSet 
     return structuredClone(options.lookup?.({ apiVersion, kind, namespace, name }) ?? {});
   };
   const templates: TemplateSet = new TemplateSet({
-    noValue: '',
+    ...(!isKubernetes && { noValue: '' }),
     ...options,
     functions: {
       ...unavailableFunctions(nameOf),
       ...functions,
       ...withArities(options.functions ?? {}),
-      ...(options.format === 'kubernetes' && { lookup: withArity(4, lookup) }),
+      ...(isKubernetes && {
+        ...withArities(kubernetesFunctions),
+        ...withCallLimit(withArities(options.slowFunctions ?? {})),
+        lookup: withArity(4, lookup),
+      }),
       include: withArity(2, (name, data) => templates.include(text(name), data)),
       required: withArity(2, lenient('required')),
       fail: withArity(1, lenient('fail')),
-      tpl: withArity(2, (source, data) => templates.evaluate(printed(source), data)),
+      tpl: withArity(2, (source, data) => {
+        const rendered = templates.evaluate(printed(source), data);
+        return isKubernetes ? withoutNoValue(rendered) : rendered;
+      }),
     },
   });
   return templates;

@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { parseDocument } from 'yaml';
 import { ClusterError, decodeText, messageOf } from '#lib';
 import type { Values } from './values.ts';
+import { likelyFormat } from './chart-format.ts';
 import { parseYaml } from './chart-functions-io.ts';
 import { exceededExpansion, exceededLimit, positionIn } from '../yaml/yaml-limits.ts';
 import type { Excess } from '../yaml/yaml-limits.ts';
@@ -13,7 +14,7 @@ import { isValues, overlay } from './values.ts';
  * Returns the map in a file, or an empty map for an empty file. Later documents take precedence. INVALID_ARGUMENT with
  * the error's location.
  */
-export function readChartYaml(file: string, text: string): Values {
+export function readChartYaml(file: string, text: string, { mayRepeatKeys = false } = {}): Values {
   const invalid = (why: string, cause?: unknown): ClusterError =>
     new ClusterError('INVALID_ARGUMENT', `${file}: ${why}`, { cause });
   const refuse = (excess: Excess | undefined): void => {
@@ -26,7 +27,7 @@ export function readChartYaml(file: string, text: string): Values {
   refuse(exceededExpansion(documents));
   let values: Values = {};
   for (const document of documents) {
-    const [error] = document.errors;
+    const error = document.errors.find(({ code }) => !mayRepeatKeys || code !== 'DUPLICATE_KEY');
     if (error !== undefined) {
       const { offset, message } = findYamlMistake(text, document, error);
       const why = message.replace(/ at line \d+, column \d+:\n[^]*/, '');
@@ -94,11 +95,11 @@ const metadataSchema = v.object({
   deprecated: v.optional(v.boolean(), false),
   maintainers: v.optional(
     v.array(
-      v.object({ name: text, email: v.optional(v.string(), ''), url: v.optional(v.string(), '') }),
+      v.object({ name: v.optional(text, ''), email: v.optional(v.string(), ''), url: v.optional(v.string(), '') }),
     ),
     [],
   ),
-  annotations: v.optional(v.record(v.string(), text), {}),
+  annotations: v.optional(v.record(v.string(), v.union([text, v.pipe(v.boolean(), v.transform(String))], 'must be a string')), {}),
   dependencies,
 });
 const requirementsSchema = v.object({ dependencies });
@@ -130,12 +131,22 @@ export function textOfFile(files: ChartFiles, path: string, name = path): string
   throw invalid(`${name}:${found.line}`, found.problem);
 }
 
+/** A key without a value, such as `icon:`, counts as absent. */
+const withoutEmpty = (value: unknown): unknown =>
+  Array.isArray(value)
+    ? value.map(withoutEmpty)
+    : isValues(value)
+      ? Object.fromEntries(
+          Object.entries(value).flatMap(([key, one]) => (one === null ? [] : [[key, withoutEmpty(one)]])),
+        )
+      : value;
+
 function parseFields<T extends v.GenericSchema>(
   schema: T,
   file: string,
   content: string,
 ): v.InferOutput<T> {
-  const result = v.safeParse(schema, readChartYaml(file, content));
+  const result = v.safeParse(schema, withoutEmpty(readChartYaml(file, content)));
   if (result.success) return result.output;
   const [issue] = result.issues;
   const path = v.getDotPath(issue) ?? '';
@@ -207,6 +218,8 @@ export async function readChart(
   }
   const values = textOfFile(own, 'values.yaml', file('values.yaml')) ?? '';
   const schema = textOfFile(own, 'values.schema.json', file('values.schema.json'));
+  // Helm lets the last one count, and published charts have such mistakes.
+  const mayRepeatKeys = likelyFormat({ files: own, charts }) === 'kubernetes';
   const requirements = file('requirements.yaml');
   return {
     metadata: withRequirements(
@@ -214,7 +227,7 @@ export async function readChart(
       requirements,
       textOfFile(own, 'requirements.yaml', requirements),
     ),
-    defaults: readChartYaml(file('values.yaml'), values),
+    defaults: readChartYaml(file('values.yaml'), values, { mayRepeatKeys }),
     schema: parseSchema(file('values.schema.json'), schema),
     files: own,
     charts,

@@ -2,6 +2,7 @@
 import type { ErrorObject, ValidateFunction } from 'ajv';
 import { ClusterError, messageOf } from '#lib';
 import { linearExpression } from './chart-functions-io.ts';
+import type { ChartFormat } from './chart-functions-io.ts';
 import { nearest } from '../suggest.ts';
 import { keptValue } from './kept-values.ts';
 import type { ResolvedChart } from './resolve-values.ts';
@@ -16,7 +17,7 @@ export async function checkValues(root: ResolvedChart): Promise<void> {
   const problems: string[] = [];
   const check = async ({ chart, values, charts }: ResolvedChart, path: string): Promise<void> => {
     if (chart.schema !== undefined) {
-      const validate = await compile(chart.schema, `${chart.metadata.name}/values.schema.json`);
+      const validate = await compile(chart.schema, root.format, `${chart.metadata.name}/values.schema.json`);
       const own = withoutOthers(values, chart.schema, charts);
       if (!validate(own))
         for (const error of validate.errors ?? [])
@@ -43,7 +44,13 @@ function withoutOthers(values: Values, schema: unknown, charts: readonly Resolve
   );
 }
 
-async function compile(schema: unknown, name: string): Promise<ValidateFunction> {
+/** Helm downloads schemas that a `$ref` names by URL. A chart must not decide where we connect, so they allow anything. */
+const withoutRemote = (schema: Values): Values =>
+  JSON.parse(JSON.stringify(schema), (key, value: unknown) =>
+    key === '$ref' && typeof value === 'string' && /^https?:/.test(value) ? undefined : value,
+  ) as Values;
+
+async function compile(schema: unknown, format: ChartFormat, name: string): Promise<ValidateFunction> {
   const invalid = (error: unknown): ClusterError =>
     new ClusterError('INVALID_ARGUMENT', `${name}: ${messageOf(error)}`, { cause: error });
   if (!isValues(schema)) throw invalid(new TypeError('the schema must be an object'));
@@ -60,8 +67,12 @@ async function compile(schema: unknown, name: string): Promise<ValidateFunction>
       strict: false,
       logger: false,
       validateFormats: false,
-      code: { regExp: linearExpression },
-    }).compile(rest);
+      code: { regExp: linearExpression, optimize: false },
+      // Published schemas follow many drafts.
+      ...(format === 'kubernetes' && { meta: false, validateSchema: false }),
+    })
+      .removeKeyword('id')
+      .compile(format === 'kubernetes' ? withoutRemote(rest) : rest);
   } catch (error) {
     throw invalid(error);
   }

@@ -1,8 +1,12 @@
 /** Renders the templates of a chart and its dependencies to Compose documents or Kubernetes manifests. */
-import { ClusterError } from '#lib';
-import { chartTemplates } from './chart-functions-io.ts';
+import { ClusterError, version } from '#lib';
+import { capabilitiesFor } from './capabilities.ts';
+import type { CapabilityOptions } from './capabilities.ts';
+import { isPartial, isYaml, renderedFormat } from './chart-format.ts';
+import { chartTemplates, withoutNoValue } from './chart-functions-io.ts';
 import { textOfFile } from './chart.ts';
 import type { ChartFiles } from './chart.ts';
+import { resolveValues } from './resolve-values.ts';
 import type { ResolvedChart } from './resolve-values.ts';
 import { templateData } from './template-data.ts';
 import type { Release } from './template-data.ts';
@@ -23,7 +27,7 @@ export interface ChartFolder {
 
 export interface RenderedChart {
   readonly format: ChartFormat;
-  /** One for each template that renders something. Kubernetes: all of them, with hooks and tests, exactly as rendered. */
+  /** One for each template that renders something. Kubernetes: all of them, with hooks and tests. */
   readonly documents: readonly RenderedFile[];
   /** Kubernetes: the files in the `crds` folders, which are not templates. */
   readonly crds: readonly RenderedFile[];
@@ -36,7 +40,7 @@ export interface RenderedChart {
   readonly notes: string;
 }
 
-export interface RenderOptions extends ChartEnvironment {
+export interface RenderOptions extends ChartEnvironment, CapabilityOptions {
   /** For linting: receives the messages of `required` and `fail`, which otherwise abort rendering. */
   readonly onRefusal?: (message: string) => void;
   /** Without it, `lookup` finds nothing, as in `helm template`. */
@@ -98,8 +102,6 @@ const foldersOf = ({ chart, charts }: ResolvedChart, path: string): readonly Cha
   ...charts.flatMap((one) => foldersOf(one, `${path}/charts/${one.name}`)),
 ];
 
-const isPartial = (path: string): boolean => /\/_[^/]*$/.test(path);
-
 const isBlank = (text: string): boolean =>
   text.split('\n').every((line) => /^\s*(?:#.*|---\s*)?$/.test(line));
 
@@ -109,8 +111,6 @@ const isBlank = (text: string): boolean =>
  */
 const escaped = (text: string): string => text.replaceAll('$', '$$$$');
 
-const isYaml = ({ path }: RenderedFile): boolean => /\.ya?ml$/.test(path);
-
 const isNotes = ({ path }: RenderedFile): boolean => path.endsWith('/NOTES.txt');
 
 /** The rendered templates, without partials and the notes of dependencies. */
@@ -118,22 +118,30 @@ function renderFiles(
   resolved: ResolvedChart,
   release: Release,
   options: RenderOptions,
-  format: ChartFormat,
 ): readonly RenderedFile[] {
-  const values = structuredClone(resolved.values);
-  const data = templateData(resolved, values, release, format, true);
+  const { format, chart } = resolved;
+  const isCompose = format === 'compose';
+  const capabilities = isCompose
+    ? { TesseraVersion: version }
+    : capabilitiesFor(chart.metadata, options);
+  const data = templateData(resolved, structuredClone(resolved.values), release, capabilities, true);
   const all = templatesOf(resolved, data, resolved.name, true);
   const templates = chartTemplates({ ...options, format, limits });
   const ordered = inOrder(all);
   for (const { path, text } of ordered) templates.add(path, text);
-  const texts = new Map(
-    ordered
-      .filter((one) => !isPartial(one.path) && (one.isRoot || !isNotes(one)))
-      .map(({ path, data: own, basePath }) => {
-        const template = { Name: path, BasePath: basePath };
-        return [path, templates.render(path, { ...own, Template: template })] as const;
-      }),
-  );
+  const texts = new Map<string, string>();
+  for (const one of ordered) {
+    const { path, data: own } = one;
+    // Helm renders the notes of dependencies without showing them: charts check their values there.
+    const isHidden = isNotes(one) && !one.isRoot;
+    if (isPartial(path) || (isHidden && isCompose)) continue;
+    const Template = { Name: path, BasePath: one.basePath };
+    // In Helm, what one template sets in `$` is there for the next.
+    const text = isCompose
+      ? templates.render(path, { ...own, Template })
+      : withoutNoValue(templates.render(path, Object.assign(own, { Template })));
+    if (!isHidden) texts.set(path, text);
+  }
   return all.flatMap(({ path }) => {
     const text = texts.get(path);
     return text === undefined ? [] : [{ path, text }];
@@ -162,6 +170,10 @@ function composeChart(
   };
 }
 
+/** Helm splits at `---` and trims each document before it reads YAML, so charts get away with `---kind: Pod`. */
+const withPlainStarts = (text: string): string =>
+  text.replace(/^---[ \t]*(?=\S)/gm, '---\n').replace(/(?:^|\n---)\s*/g, (all) => all.replace(/[ \t]/g, ''));
+
 function kubernetesChart(
   files: readonly RenderedFile[],
   folders: readonly ChartFolder[],
@@ -174,29 +186,12 @@ function kubernetesChart(
         text: textOfFile(own, name, `${path}/${name}`) ?? '',
       })),
   );
-  const documents = files.filter((one) => !isNotes(one) && one.text.trim() !== '');
+  const documents = files.filter((one) => !isNotes(one) && one.text.trim() !== '').map(({ path, text }) => ({ path, text: withPlainStarts(text) }));
   const notes = notesOf(files);
   return { format: 'kubernetes', documents, crds, tests: [], files: [], folders, notes };
 }
 
-/** A Compose file has neither key at its top level. */
-const isManifest = ({ path, text }: RenderedFile): boolean =>
-  /\.(?:ya?ml|json)$/.test(path) &&
-  /^[ {]*"?apiVersion"?:/m.test(text) &&
-  /(?:^|[{,]) *"?kind"?:/m.test(text);
-
-const anyTemplateHas = (folders: readonly ChartFolder[], pattern: RegExp): boolean =>
-  folders.some(({ files }) =>
-    [...files].some(
-      ([name, bytes]) =>
-        name.startsWith('templates/') && pattern.test(new TextDecoder().decode(bytes)),
-    ),
-  );
-
-/**
- * INVALID_ARGUMENT for errors in templates, with file and line. Nothing in Chart.yaml says which format a chart has,
- * so unless its templates are plainly Compose, it is rendered as Helm would, and what comes out decides.
- */
+/** INVALID_ARGUMENT for errors in templates, with file and line. */
 export function renderChart(
   resolved: ResolvedChart,
   release: Release,
@@ -207,16 +202,14 @@ export function renderChart(
       'INVALID_ARGUMENT',
       `${resolved.name} is a library chart and cannot be installed: use it as a dependency`,
     );
+  const first = renderFiles(resolved, release, options);
+  const found = renderedFormat(first);
+  // Only what is recognisably Compose keeps the rules of Compose charts.
+  const rules = found ?? 'kubernetes';
+  const again = rules === resolved.format ? undefined : resolveValues(resolved.chart, resolved.given, rules);
+  const files = again === undefined ? first : renderFiles(again, release, options);
   const folders = foldersOf(resolved, resolved.name);
-  const hasKinds = anyTemplateHas(folders, /^kind:/m);
-  if (hasKinds || !anyTemplateHas(folders, /^services:/m)) {
-    const rendered = kubernetesChart(
-      renderFiles(resolved, release, options, 'kubernetes'),
-      folders,
-    );
-    const { documents } = rendered;
-    const isCompose = documents.some((one) => isYaml(one) && /^services:/m.test(one.text));
-    if (!isCompose && (hasKinds || documents.some(isManifest))) return rendered;
-  }
-  return composeChart(renderFiles(resolved, release, options, 'compose'), folders);
+  return (found ?? resolved.format) === 'compose'
+    ? composeChart(files, folders)
+    : kubernetesChart(files, folders);
 }

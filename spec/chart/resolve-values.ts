@@ -1,6 +1,8 @@
 /** Decides which of a chart's dependencies are enabled, and computes the values for each chart. */
 import { ClusterError } from '#lib';
 import { matchesVersion } from './chart-functions-io.ts';
+import type { ChartFormat } from './chart-functions-io.ts';
+import { likelyFormat } from './chart-format.ts';
 import type { Chart, ChartDependency } from './chart.ts';
 import { isValues, mergeValues, overlay, valueAt, valuesWith } from './values.ts';
 import type { Values } from './values.ts';
@@ -12,6 +14,10 @@ export interface ResolvedChart {
   readonly name: string;
   readonly values: Values;
   readonly charts: readonly ResolvedChart[];
+  /** What `values` was made from, besides the defaults. */
+  readonly given: Values;
+  /** Whose rules it was made by. */
+  readonly format: ChartFormat;
 }
 
 interface Used {
@@ -98,10 +104,11 @@ function importsOf({ dependency }: Used, child: Values): Values {
 const globalsOf = ({ global }: Values): Values => (isValues(global) ? global : {});
 
 /** `given`: the user's values, or for a dependency the values from its parent. */
-export function resolveValues(
+function resolveChart(
   chart: Chart,
   given: Values,
-  name = chart.metadata.name,
+  format: ChartFormat,
+  name: string,
   top?: Values,
 ): ResolvedChart {
   const all = usedCharts(chart);
@@ -117,13 +124,46 @@ export function resolveValues(
       );
     // The parent's globals take precedence.
     const global = overlay(globalsOf(own ?? {}), globalsOf(values));
-    return resolveValues(one.chart, { ...own, global }, one.name, top ?? before);
+    return resolveChart(one.chart, { ...own, global }, format, one.name, top ?? before);
   };
+  // Helm imports only what the charts say, not what the user gives to a dependency.
+  const exporting = format === 'kubernetes' ? chart.defaults : before;
   const imported = used
-    .map((one) => importsOf(one, resolve(one, before).values))
+    .filter(({ dependency }) => dependency?.['import-values'].length)
+    .map((one) => importsOf(one, resolve(one, exporting).values))
     .reduce((first, next) => mergeValues(next, first), {});
   let values = mergeFor(all, mergeFor(all, imported, chart.defaults), given);
   const charts = used.map((one) => resolve(one, values));
   values = charts.reduce((sum, one) => ({ ...sum, [one.name]: one.values }), values);
-  return { chart, name, values: { ...values, global: mergeValues({}, globalsOf(values)) }, charts };
+  return { chart, name, values: { ...values, global: mergeValues({}, globalsOf(values)) }, charts, given, format };
+}
+
+/** The user's nulls that remove no default. */
+function newNulls(given: Values, defaults: unknown): Values {
+  const entries = Object.entries(given).flatMap(([key, value]): [string, unknown][] => {
+    const old = isValues(defaults) ? valueOf(defaults, key) : undefined;
+    if (isValues(value)) return [[key, newNulls(value, old)]];
+    return value === null && old === undefined ? [[key, null]] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+function withValues(resolved: ResolvedChart, values: Values): ResolvedChart {
+  const charts = resolved.charts.map((one) => withValues(one, values[one.name] as Values));
+  return { ...resolved, values, charts };
+}
+
+/** `given`: the user's values. */
+export function resolveValues(
+  chart: Chart,
+  given: Values,
+  format = likelyFormat(chart),
+): ResolvedChart {
+  const resolved = resolveChart(chart, given, format, chart.metadata.name);
+  if (format === 'compose') return resolved;
+  // As in Helm: null defaults are absent, the user's other nulls stay, and `global` exists only if someone sets it.
+  const defaults = mergeValues({}, withDefaults(usedCharts(chart), chart.defaults));
+  const { global, ...others } = overlay(newNulls(given, defaults), mergeValues({}, resolved.values));
+  const hasGlobal = (given['global'] ?? defaults['global']) !== undefined;
+  return withValues(resolved, hasGlobal ? { ...others, global } : others);
 }

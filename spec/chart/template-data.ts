@@ -1,6 +1,6 @@
 /** The built-in objects of chart templates: `.Values`, `.Release`, `.Chart`, `.Files`, `.Template` and others. */
-import { decodeText, version } from '#lib';
-import { globExpression, put, toYaml } from './chart-functions-io.ts';
+import { decodeText } from '#lib';
+import { globExpression, put, toHelmYaml, toYaml } from './chart-functions-io.ts';
 import type { ChartFormat } from './chart-functions-io.ts';
 import { TemplateObject } from '../template/index.ts';
 import type { ChartFiles, ChartMetadata } from './chart.ts';
@@ -38,7 +38,8 @@ function byName(
 }
 
 /** `.Files`: a map of contents by path, with Helm's methods. */
-function filesObject(files: ReadonlyMap<string, unknown>): TemplateObject {
+function filesObject(files: ReadonlyMap<string, unknown>, format: ChartFormat): TemplateObject {
+  const write = format === 'compose' ? toYaml : toHelmYaml;
   const made = new TemplateObject({
     Get: (path) => files.get(textOf(path)) ?? '',
     GetBytes: (path) => files.get(textOf(path)) ?? '',
@@ -46,11 +47,11 @@ function filesObject(files: ReadonlyMap<string, unknown>): TemplateObject {
       const content = textOf(files.get(textOf(path)));
       return content === '' ? [] : content.replace(/\n$/, '').split('\n');
     },
-    AsConfig: () => toYaml(byName(files, (content) => content)),
-    AsSecrets: () => toYaml(byName(files, (content) => bytesOf(content).toBase64())),
+    AsConfig: () => write(byName(files, (content) => content)),
+    AsSecrets: () => write(byName(files, (content) => bytesOf(content).toBase64())),
     Glob: (pattern) => {
       const expression = globExpression(textOf(pattern));
-      return filesObject(new Map([...files].filter(([path]) => expression.test(path))));
+      return filesObject(new Map([...files].filter(([path]) => expression.test(path))), format);
     },
   });
   for (const [path, content] of files) made.set(path, content);
@@ -87,10 +88,10 @@ function withAsMap(values: Values): Values {
 
 /** `values` is shared by all templates, which may change it, as in Helm. */
 export function templateData(
-  { chart, name, charts }: ResolvedChart,
+  { chart, name, charts, format }: ResolvedChart,
   values: Values,
   release: Release,
-  format: ChartFormat,
+  capabilities: unknown,
   isRoot: boolean,
 ): Values {
   return {
@@ -104,12 +105,12 @@ export function templateData(
       IsInstall: !release.isUpgrade,
       IsUpgrade: release.isUpgrade,
     },
-    Files: filesObject(readable(chart.files)),
-    Capabilities: { TesseraVersion: version },
+    Files: filesObject(readable(chart.files), format),
+    Capabilities: capabilities,
     Subcharts: Object.fromEntries(
       charts.map((one) => [
         one.name,
-        templateData(one, (values[one.name] ?? {}) as Values, release, format, false),
+        templateData(one, (values[one.name] ?? {}) as Values, release, capabilities, false),
       ]),
     ),
   };

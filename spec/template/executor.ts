@@ -351,6 +351,8 @@ export class Executor {
 }
 
 function methodOf(value: unknown, name: string): TemplateFunction | undefined {
-  if (!(value instanceof TemplateObject)) return undefined;
-  return Object.hasOwn(value.methods, name) ? value.methods[name] : undefined;
+  // A list has methods if they were assigned to it, as for `.Capabilities.APIVersions.Has`.
+  if (!(value instanceof TemplateObject) && !Array.isArray(value)) return undefined;
+  const { methods } = value as { readonly methods?: TemplateFunctions };
+  return methods !== undefined && Object.hasOwn(methods, name) ? methods[name] : undefined;
 }

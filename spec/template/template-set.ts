@@ -19,9 +19,6 @@ export interface TemplateSetOptions {
 
 const defaultLimits: TemplateLimits = { stepsMax: 100_000, lengthMax: 1_048_576 };
 
-/** Maximum length of a template. */
-const templateLengthMax = 1_048_576;
-
 const isBlank = (nodes: readonly TemplateNode[]): boolean =>
   nodes.every((node) => node.kind === 'text' && node.text.trim() === '');
 
@@ -40,6 +37,7 @@ export class TemplateSet {
   /** Adds a template and those that it defines; later ones replace earlier ones. INVALID_ARGUMENT if it has errors. */
   add(name: string, text: string): void {
     const source = { name, text };
+    const templateLengthMax = Math.max(defaultLimits.lengthMax, this.#options.limits?.lengthMax ?? 0);
     if (text.length > templateLengthMax)
       throw templateError(source, 0, `longer than ${templateLengthMax} characters`);
     const parser = new Parser(source, (one) => Object.hasOwn(this.#functions, one));

@@ -2,8 +2,10 @@ import { ClusterError, UsageError } from '#lib';
 import { globExpression } from '#spec/chart/chart-functions-io';
 import type { CommandModule } from '../../command.ts';
 import { checkValues } from '#spec/chart/check-values';
+import { kubeVersion } from '#spec/chart/capabilities';
+import { manifestsOf } from '#spec/chart/manifests';
 import { renderChart } from '#spec/chart/render-chart';
-import type { RenderedFile } from '#spec/chart/render-chart';
+import type { RenderedChart, RenderedFile } from '#spec/chart/render-chart';
 import { resolveValues } from '#spec/chart/resolve-values';
 import { addSourceFlags, chartArgument, openSource } from '../../chart/source-flags.ts';
 import type { SourceFlags } from '../../chart/source-flags.ts';
@@ -16,6 +18,11 @@ interface Options extends SourceFlags, ValueFlags {
   readonly showOnly?: readonly string[];
   readonly isUpgrade?: boolean;
   readonly skipTests?: boolean;
+  readonly hooks?: boolean;
+  readonly includeCrds?: boolean;
+  readonly namespace?: string;
+  readonly kubeVersion?: string;
+  readonly apiVersions?: readonly string[];
 }
 
 export const command: CommandModule = {
@@ -29,7 +36,12 @@ export const command: CommandModule = {
         collect,
       )
       .option('--is-upgrade', 'render as an upgrade (sets .Release.IsUpgrade)')
-      .option('--skip-tests', 'omit templates/tests from the output');
+      .option('--skip-tests', 'omit tests from the output')
+      .option('--no-hooks', 'omit the hooks and tests of a Kubernetes chart')
+      .option('--include-crds', "also show the files in the chart's crds directory")
+      .option('-n, --namespace <namespace>', 'namespace of the release (default "default")')
+      .option('--kube-version <version>', `render for this version of Kubernetes (default ${kubeVersion})`)
+      .option('-a, --api-versions <versions>', 'add to .Capabilities.APIVersions, e.g. monitoring.coreos.com/v1 (repeatable)', collect);
     addValueFlags(command);
     addSourceFlags(command);
     addExamples(command, [
@@ -43,9 +55,13 @@ export const command: CommandModule = {
       const resolved = resolveValues(await openSource(cli, reference, options), values);
       await checkValues(resolved);
       const isUpgrade = options.isUpgrade === true;
-      const release = { name, revision: isUpgrade ? 2 : 1, isUpgrade };
-      const { documents, tests, files: others } = renderChart(resolved, release, chartEnvironment);
-      const files = options.skipTests === true ? documents : [...documents, ...tests];
+      const release = { name, namespace: options.namespace, revision: isUpgrade ? 2 : 1, isUpgrade };
+      const rendered = renderChart(resolved, release, {
+        ...chartEnvironment,
+        kubeVersion: options.kubeVersion,
+        apiVersions: options.apiVersions?.flatMap((one) => one.split(',')),
+      });
+      const [files, others] = [documentsOf(rendered, options), rendered.files];
       if (options.showOnly !== undefined) {
         for (const one of options.showOnly) {
           const pattern = globExpression(one);
@@ -61,10 +77,20 @@ export const command: CommandModule = {
       }
       if (files.length === 0)
         throw new ClusterError('INVALID_ARGUMENT', `${reference} renders nothing`);
-      for (const file of files) printData(cli.terminal, shown(file));
+      printData(cli.terminal, files.map(shown).join(''));
     });
   },
 };
+
+function documentsOf(
+  { format, documents, tests, crds }: RenderedChart,
+  { skipTests = false, hooks: hasHooks = true, includeCrds = false }: Options,
+): readonly RenderedFile[] {
+  if (format === 'compose') return skipTests ? documents : [...documents, ...tests];
+  const isShown = (hook: string): boolean => hasHooks && !(skipTests && hook.startsWith('test'));
+  const manifests = manifestsOf(documents).filter(({ hooks }) => hooks.every(isShown));
+  return includeCrds ? [...crds, ...manifests] : manifests;
+}
 
 /** As a document of a YAML stream. */
 const shown = ({ path, text }: RenderedFile): string =>

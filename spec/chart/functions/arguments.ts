@@ -36,6 +36,31 @@ export function dict(value: unknown): Dict {
   return value as Dict;
 }
 
+/** A map that is only read: as in Go, nil is an empty one. */
+export const dictOrNil = (value: unknown): Dict => (isNil(value) ? {} : dict(value));
+
+/**
+ * Go's strings can hold any bytes. Those that are not UTF-8 become the lone surrogates U+DC80 to U+DCFF here, which
+ * `bytesOf` turns back, so that a binary key survives `b64dec | b64enc`.
+ */
+export function textOfBytes(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return Array.from(bytes, (byte) => String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte)).join('');
+  }
+}
+
+export function bytesOf(value: unknown): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  const encoder = new TextEncoder();
+  if (text(value).isWellFormed()) return encoder.encode(text(value));
+  const parts = text(value).split(/([\uDC80-\uDCFF])/u);
+  return Uint8Array.from(
+    parts.flatMap((part, at) => (at % 2 === 0 ? [...encoder.encode(part)] : [part.charCodeAt(0)])),
+  );
+}
+
 /** Truncates to an integer; 0 for non-numeric strings, as in sprig. */
 export function integer(value: unknown): number {
   const number = decimal(value);
@@ -59,7 +84,8 @@ export function count(value: unknown): number {
 
 /** Sets a key, even one such as `__proto__`, which plain assignment would not set. */
 export function put(target: object, key: string, value: unknown): void {
-  Object.defineProperty(target, key, {
+  if (key !== '__proto__' && key !== 'AsMap') (target as Dict)[key] = value;
+  else Object.defineProperty(target, key, {
     value,
     enumerable: true,
     configurable: true,

@@ -1,7 +1,7 @@
 /** Sprig's dictionary functions. `set`, `unset` and `merge` modify their first argument. */
 import { isList, isMap, isNil, isTrue, valuesMax } from '../../template/values.ts';
 import type { TemplateFunctions } from '../../template/values.ts';
-import { dict, has, list, printed, put, text } from './arguments.ts';
+import { dict, dictOrNil, has, list, printed, put, text } from './arguments.ts';
 import type { Dict } from './arguments.ts';
 
 function make(...args: readonly unknown[]): Dict {
@@ -55,8 +55,9 @@ const mergeAll =
   (isOverwriting: boolean) =>
   (target: unknown, ...sources: readonly unknown[]): Dict => {
     const budget = { left: valuesMax };
-    for (const one of sources) merge(dict(target), dict(one), isOverwriting, budget);
-    return dict(target);
+    const merged = dictOrNil(target);
+    for (const one of sources) merge(merged, dictOrNil(one), isOverwriting, budget);
+    return merged;
   };
 
 /** Arguments: the keys, a default, and the dictionary last. */
@@ -73,26 +74,26 @@ function dig(...args: readonly unknown[]): unknown {
 
 function select(value: unknown, isKept: (key: string) => boolean): Dict {
   const result: Dict = {};
-  for (const [key, item] of Object.entries(dict(value))) if (isKept(key)) put(result, key, item);
+  for (const [key, item] of Object.entries(dictOrNil(value))) if (isKept(key)) put(result, key, item);
   return result;
 }
 
-const keysOf = (value: unknown): readonly string[] => Object.keys(dict(value)).toSorted();
+const keysOf = (value: unknown): readonly string[] => Object.keys(dictOrNil(value)).toSorted();
 
 export const dictFunctions: TemplateFunctions = {
   dict: make,
-  get: (from, key) => (has(dict(from), text(key)) ? dict(from)[text(key)] : ''),
+  get: (from, key) => (has(dictOrNil(from), text(key)) ? dict(from)[text(key)] : ''),
   set: (target, key, value) => {
     put(dict(target), text(key), value);
     return target;
   },
   unset: (target, key) => {
-    delete dict(target)[text(key)];
+    delete dictOrNil(target)[text(key)];
     return target;
   },
-  hasKey: (from, key) => has(dict(from), text(key)),
+  hasKey: (from, key) => has(dictOrNil(from), text(key)),
   pluck: (key, ...dicts) =>
-    dicts.filter((one) => has(dict(one), text(key))).map((one) => dict(one)[text(key)]),
+    dicts.filter((one) => has(dictOrNil(one), text(key))).map((one) => dict(one)[text(key)]),
   dig,
   merge: mergeAll(false),
   mustMerge: mergeAll(false),

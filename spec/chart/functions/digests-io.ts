@@ -1,13 +1,13 @@
 /** Sprig's digest and random value functions. */
 import { createHash, randomBytes, randomInt, randomUUID } from 'node:crypto';
 import type { TemplateFunction, TemplateFunctions } from '../../template/values.ts';
-import { checkLength, count, text } from './arguments.ts';
+import { bytesOf, checkLength, count, text } from './arguments.ts';
 
 const digest =
   (algorithm: string): TemplateFunction =>
   (value) =>
     createHash(algorithm)
-      .update(value instanceof Uint8Array ? value : text(value))
+      .update(bytesOf(value))
       .digest('hex');
 
 function adler32(value: unknown): string {

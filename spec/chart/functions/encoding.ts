@@ -2,7 +2,7 @@
 import { messageOf } from '#lib';
 import { isList, isMap, TemplateObject } from '../../template/values.ts';
 import type { TemplateFunctions } from '../../template/values.ts';
-import { put, text } from './arguments.ts';
+import { bytesOf, put, text } from './arguments.ts';
 import type { Dict } from './arguments.ts';
 import { deepCopy } from './dicts.ts';
 import { parseYaml, writeYaml } from './yaml.ts';
@@ -21,7 +21,7 @@ function sorted(value: unknown): unknown {
 }
 
 /** Copying throws if the value is too large. */
-const plain = (value: unknown): unknown => sorted(deepCopy(value));
+export const plain = (value: unknown): unknown => sorted(deepCopy(value));
 
 /** Part of JavaScript, but missing from TypeScript's type definitions. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
@@ -33,7 +33,7 @@ const toJson = (value: unknown, indent?: number): string =>
     indent,
   );
 
-const escapeHtml = (json: string): string =>
+export const escapeHtml = (json: string): string =>
   json.replace(/[<>&\u2028\u2029]/g, (one) => {
     return `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
@@ -51,7 +51,7 @@ function readYaml(value: unknown): unknown {
 const readJson = (value: unknown): unknown => JSON.parse(text(value)) as unknown;
 
 /** As in Helm, an error is returned as a value under the key `Error`. */
-const asDict =
+export const asDict =
   (read: (value: unknown) => unknown) =>
   (value: unknown): unknown => {
     const written = text(value);
@@ -63,7 +63,7 @@ const asDict =
     }
   };
 
-const asList =
+export const asList =
   (read: (value: unknown) => unknown) =>
   (value: unknown): unknown => {
     const written = text(value);
@@ -74,9 +74,6 @@ const asList =
       return [messageOf(error)];
     }
   };
-
-const bytesOf = (value: unknown): Uint8Array =>
-  value instanceof Uint8Array ? value : new TextEncoder().encode(text(value));
 
 const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 
