@@ -86,4 +86,8 @@ async function contentOf(cli: Cli, file: unknown): Promise<unknown> {
   throw new UsageError(`${path}: ${content.problem}`);
 }
 
-export const chartEnvironment: ChartEnvironment = { functions: digestFunctions, slowFunctions: { ...certificateFunctions, ...passwordFunctions }, nameOf: flagOf };
+export const chartEnvironment: ChartEnvironment = {
+  functions: digestFunctions,
+  slowFunctions: { ...certificateFunctions, ...passwordFunctions },
+  nameOf: flagOf,
+};

@@ -47,7 +47,10 @@ export function capabilitiesFor(chart: ChartMetadata, options: CapabilityOptions
   const claimed = (options.kubeVersion ?? kubeVersion).replace(/^v?/, 'v');
   const [core, Major, Minor] = /^v(\d+)\.(\d+)(?:\.\d+)?/.exec(claimed) ?? [];
   if (core === undefined)
-    throw new ClusterError('INVALID_ARGUMENT', `${claimed} is not a version such as ${kubeVersion}`);
+    throw new ClusterError(
+      'INVALID_ARGUMENT',
+      `${claimed} is not a version such as ${kubeVersion}`,
+    );
   if (chart.kubeVersion && !matchesVersion(chart.kubeVersion, core))
     throw new ClusterError(
       'FAILED_PRECONDITION',

@@ -95,11 +95,21 @@ const metadataSchema = v.object({
   deprecated: v.optional(v.boolean(), false),
   maintainers: v.optional(
     v.array(
-      v.object({ name: v.optional(text, ''), email: v.optional(v.string(), ''), url: v.optional(v.string(), '') }),
+      v.object({
+        name: v.optional(text, ''),
+        email: v.optional(v.string(), ''),
+        url: v.optional(v.string(), ''),
+      }),
     ),
     [],
   ),
-  annotations: v.optional(v.record(v.string(), v.union([text, v.pipe(v.boolean(), v.transform(String))], 'must be a string')), {}),
+  annotations: v.optional(
+    v.record(
+      v.string(),
+      v.union([text, v.pipe(v.boolean(), v.transform(String))], 'must be a string'),
+    ),
+    {},
+  ),
   dependencies,
 });
 const requirementsSchema = v.object({ dependencies });
@@ -137,7 +147,9 @@ const withoutEmpty = (value: unknown): unknown =>
     ? value.map(withoutEmpty)
     : isValues(value)
       ? Object.fromEntries(
-          Object.entries(value).flatMap(([key, one]) => (one === null ? [] : [[key, withoutEmpty(one)]])),
+          Object.entries(value).flatMap(([key, one]) =>
+            one === null ? [] : [[key, withoutEmpty(one)]],
+          ),
         )
       : value;
 

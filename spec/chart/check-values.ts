@@ -17,7 +17,11 @@ export async function checkValues(root: ResolvedChart): Promise<void> {
   const problems: string[] = [];
   const check = async ({ chart, values, charts }: ResolvedChart, path: string): Promise<void> => {
     if (chart.schema !== undefined) {
-      const validate = await compile(chart.schema, root.format, `${chart.metadata.name}/values.schema.json`);
+      const validate = await compile(
+        chart.schema,
+        root.format,
+        `${chart.metadata.name}/values.schema.json`,
+      );
       const own = withoutOthers(values, chart.schema, charts);
       if (!validate(own))
         for (const error of validate.errors ?? [])
@@ -50,7 +54,11 @@ const withoutRemote = (schema: Values): Values =>
     key === '$ref' && typeof value === 'string' && /^https?:/.test(value) ? undefined : value,
   ) as Values;
 
-async function compile(schema: unknown, format: ChartFormat, name: string): Promise<ValidateFunction> {
+async function compile(
+  schema: unknown,
+  format: ChartFormat,
+  name: string,
+): Promise<ValidateFunction> {
   const invalid = (error: unknown): ClusterError =>
     new ClusterError('INVALID_ARGUMENT', `${name}: ${messageOf(error)}`, { cause: error });
   if (!isValues(schema)) throw invalid(new TypeError('the schema must be an object'));

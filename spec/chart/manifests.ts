@@ -9,7 +9,8 @@ export interface Manifest extends RenderedFile {
 }
 
 /** Other kinds follow, by name. */
-const installOrder = `PriorityClass Namespace NetworkPolicy ResourceQuota LimitRange PodSecurityPolicy
+const installOrder =
+  `PriorityClass Namespace NetworkPolicy ResourceQuota LimitRange PodSecurityPolicy
   PodDisruptionBudget ServiceAccount Secret SecretList ConfigMap StorageClass PersistentVolume PersistentVolumeClaim
   CustomResourceDefinition ClusterRole ClusterRoleList ClusterRoleBinding ClusterRoleBindingList Role RoleList
   RoleBinding RoleBindingList Service DaemonSet Pod ReplicationController ReplicaSet Deployment

@@ -124,7 +124,13 @@ function renderFiles(
   const capabilities = isCompose
     ? { TesseraVersion: version }
     : capabilitiesFor(chart.metadata, options);
-  const data = templateData(resolved, structuredClone(resolved.values), release, capabilities, true);
+  const data = templateData(
+    resolved,
+    structuredClone(resolved.values),
+    release,
+    capabilities,
+    true,
+  );
   const all = templatesOf(resolved, data, resolved.name, true);
   const templates = chartTemplates({ ...options, format, limits });
   const ordered = inOrder(all);
@@ -172,7 +178,9 @@ function composeChart(
 
 /** Helm splits at `---` and trims each document before it reads YAML, so charts get away with `---kind: Pod`. */
 const withPlainStarts = (text: string): string =>
-  text.replace(/^---[ \t]*(?=\S)/gm, '---\n').replace(/(?:^|\n---)\s*/g, (all) => all.replace(/[ \t]/g, ''));
+  text
+    .replace(/^---[ \t]*(?=\S)/gm, '---\n')
+    .replace(/(?:^|\n---)\s*/g, (all) => all.replace(/[ \t]/g, ''));
 
 function kubernetesChart(
   files: readonly RenderedFile[],
@@ -186,7 +194,9 @@ function kubernetesChart(
         text: textOfFile(own, name, `${path}/${name}`) ?? '',
       })),
   );
-  const documents = files.filter((one) => !isNotes(one) && one.text.trim() !== '').map(({ path, text }) => ({ path, text: withPlainStarts(text) }));
+  const documents = files
+    .filter((one) => !isNotes(one) && one.text.trim() !== '')
+    .map(({ path, text }) => ({ path, text: withPlainStarts(text) }));
   const notes = notesOf(files);
   return { format: 'kubernetes', documents, crds, tests: [], files: [], folders, notes };
 }
@@ -206,7 +216,8 @@ export function renderChart(
   const found = renderedFormat(first);
   // Only what is recognisably Compose keeps the rules of Compose charts.
   const rules = found ?? 'kubernetes';
-  const again = rules === resolved.format ? undefined : resolveValues(resolved.chart, resolved.given, rules);
+  const again =
+    rules === resolved.format ? undefined : resolveValues(resolved.chart, resolved.given, rules);
   const files = again === undefined ? first : renderFiles(again, release, options);
   const folders = foldersOf(resolved, resolved.name);
   return (found ?? resolved.format) === 'compose'

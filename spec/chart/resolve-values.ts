@@ -135,7 +135,14 @@ function resolveChart(
   let values = mergeFor(all, mergeFor(all, imported, chart.defaults), given);
   const charts = used.map((one) => resolve(one, values));
   values = charts.reduce((sum, one) => ({ ...sum, [one.name]: one.values }), values);
-  return { chart, name, values: { ...values, global: mergeValues({}, globalsOf(values)) }, charts, given, format };
+  return {
+    chart,
+    name,
+    values: { ...values, global: mergeValues({}, globalsOf(values)) },
+    charts,
+    given,
+    format,
+  };
 }
 
 /** The user's nulls that remove no default. */
@@ -163,7 +170,10 @@ export function resolveValues(
   if (format === 'compose') return resolved;
   // As in Helm: null defaults are absent, the user's other nulls stay, and `global` exists only if someone sets it.
   const defaults = mergeValues({}, withDefaults(usedCharts(chart), chart.defaults));
-  const { global, ...others } = overlay(newNulls(given, defaults), mergeValues({}, resolved.values));
+  const { global, ...others } = overlay(
+    newNulls(given, defaults),
+    mergeValues({}, resolved.values),
+  );
   const hasGlobal = (given['global'] ?? defaults['global']) !== undefined;
   return withValues(resolved, hasGlobal ? { ...others, global } : others);
 }

@@ -37,7 +37,10 @@ export class TemplateSet {
   /** Adds a template and those that it defines; later ones replace earlier ones. INVALID_ARGUMENT if it has errors. */
   add(name: string, text: string): void {
     const source = { name, text };
-    const templateLengthMax = Math.max(defaultLimits.lengthMax, this.#options.limits?.lengthMax ?? 0);
+    const templateLengthMax = Math.max(
+      defaultLimits.lengthMax,
+      this.#options.limits?.lengthMax ?? 0,
+    );
     if (text.length > templateLengthMax)
       throw templateError(source, 0, `longer than ${templateLengthMax} characters`);
     const parser = new Parser(source, (one) => Object.hasOwn(this.#functions, one));

@@ -40,8 +40,15 @@ export const command: CommandModule = {
       .option('--no-hooks', 'omit the hooks and tests of a Kubernetes chart')
       .option('--include-crds', "also show the files in the chart's crds directory")
       .option('-n, --namespace <namespace>', 'namespace of the release (default "default")')
-      .option('--kube-version <version>', `render for this version of Kubernetes (default ${kubeVersion})`)
-      .option('-a, --api-versions <versions>', 'add to .Capabilities.APIVersions, e.g. monitoring.coreos.com/v1 (repeatable)', collect);
+      .option(
+        '--kube-version <version>',
+        `render for this version of Kubernetes (default ${kubeVersion})`,
+      )
+      .option(
+        '-a, --api-versions <versions>',
+        'add to .Capabilities.APIVersions, e.g. monitoring.coreos.com/v1 (repeatable)',
+        collect,
+      );
     addValueFlags(command);
     addSourceFlags(command);
     addExamples(command, [
@@ -55,7 +62,12 @@ export const command: CommandModule = {
       const resolved = resolveValues(await openSource(cli, reference, options), values);
       await checkValues(resolved);
       const isUpgrade = options.isUpgrade === true;
-      const release = { name, namespace: options.namespace, revision: isUpgrade ? 2 : 1, isUpgrade };
+      const release = {
+        name,
+        namespace: options.namespace,
+        revision: isUpgrade ? 2 : 1,
+        isUpgrade,
+      };
       const rendered = renderChart(resolved, release, {
         ...chartEnvironment,
         kubeVersion: options.kubeVersion,

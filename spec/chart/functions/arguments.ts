@@ -47,7 +47,9 @@ export function textOfBytes(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    return Array.from(bytes, (byte) => String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte)).join('');
+    return Array.from(bytes, (byte) =>
+      String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte),
+    ).join('');
   }
 }
 
@@ -85,12 +87,13 @@ export function count(value: unknown): number {
 /** Sets a key, even one such as `__proto__`, which plain assignment would not set. */
 export function put(target: object, key: string, value: unknown): void {
   if (key !== '__proto__' && key !== 'AsMap') (target as Dict)[key] = value;
-  else Object.defineProperty(target, key, {
-    value,
-    enumerable: true,
-    configurable: true,
-    writable: true,
-  });
+  else
+    Object.defineProperty(target, key, {
+      value,
+      enumerable: true,
+      configurable: true,
+      writable: true,
+    });
 }
 
 export const has = (target: object, key: string): boolean => Object.hasOwn(target, key);

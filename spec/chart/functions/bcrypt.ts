@@ -82,6 +82,9 @@ export function bcrypt(password: Uint8Array, salt: Uint8Array): string {
   }
   const words = wordsOf(new TextEncoder().encode('OrpheanBeholderScryDoubt'), 6);
   for (let step = 0; step < 3 * 64; step++) encrypt(state, words, 2 * (step % 3));
-  const hash = Uint8Array.from({ length: 23 }, (_, at) => (words[at >> 2] ?? 0) >>> (24 - 8 * (at % 4)));
+  const hash = Uint8Array.from(
+    { length: 23 },
+    (_, at) => (words[at >> 2] ?? 0) >>> (24 - 8 * (at % 4)),
+  );
   return `$2a$${cost}$${encode(salt)}${encode(hash)}`;
 }

@@ -74,7 +74,8 @@ function dig(...args: readonly unknown[]): unknown {
 
 function select(value: unknown, isKept: (key: string) => boolean): Dict {
   const result: Dict = {};
-  for (const [key, item] of Object.entries(dictOrNil(value))) if (isKept(key)) put(result, key, item);
+  for (const [key, item] of Object.entries(dictOrNil(value)))
+    if (isKept(key)) put(result, key, item);
   return result;
 }
 

@@ -6,9 +6,7 @@ import { bytesOf, checkLength, count, text } from './arguments.ts';
 const digest =
   (algorithm: string): TemplateFunction =>
   (value) =>
-    createHash(algorithm)
-      .update(bytesOf(value))
-      .digest('hex');
+    createHash(algorithm).update(bytesOf(value)).digest('hex');
 
 function adler32(value: unknown): string {
   let [a, b] = [1, 0];

@@ -59,7 +59,11 @@ function derivePassword(
   const choices = shapes.get(text(kind))?.split(' ');
   if (choices === undefined)
     throw new TypeError(`unknown kind of password: use ${[...shapes.keys()].join(', ')}`);
-  const key = scryptSync(bytesOf(password), scoped(user), 64, { N: 32_768, p: 2, maxmem: 64 << 20 });
+  const key = scryptSync(bytesOf(password), scoped(user), 64, {
+    N: 32_768,
+    p: 2,
+    maxmem: 64 << 20,
+  });
   const [first = 0, ...seed] = createHmac('sha256', key)
     .update(scoped(site))
     .update(word(count(counter)))
