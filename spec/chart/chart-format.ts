@@ -35,7 +35,7 @@ export function likelyFormat(chart: ChartTree): ChartFormat {
   return !templates.some(hasServices) && templates.some(hasObjects) ? 'kubernetes' : 'compose';
 }
 
-const composeKey = /\b(?:services|include|volumes|networks|secrets|configs)["']? *:/;
+const composeKey = /^x-|\b(?:services|include|volumes|networks|secrets|configs)["']? *:/m;
 
 /** Undefined if the files are neither. */
 export function renderedFormat(files: readonly Text[]): ChartFormat | undefined {
