@@ -12,6 +12,9 @@ export const keyLabel = 'io.kubernetes.key';
 /** On secrets. */
 export const typeLabel = 'io.kubernetes.type';
 
+/** On the secret that holds the objects which `tsctl apply -f` has put into a stack. */
+export const appliedLabel = 'tessera.io/applied-manifests';
+
 /** On jobs that are hooks of a chart: their events. */
 export const hookLabel = 'helm.sh/hook';
 

@@ -17,7 +17,7 @@ const descriptorSchema = v.object({ mediaType: v.string(), digest: v.string(), s
 const manifestSchema = v.object({ layers: v.array(descriptorSchema) });
 const tagsSchema = v.object({ tags: v.nullable(v.array(v.string())) });
 
-const digestOf = (bytes: Uint8Array): string =>
+export const digestOf = (bytes: Uint8Array): string =>
   `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
 const nameOf = ({ host, path }: ChartReference): string => `${host}/${path}`;

@@ -1,4 +1,4 @@
-/** Opens a chart by reference: a folder, an archive, or `oci://REGISTRY/PATH/NAME`. */
+/** Opens a chart by reference: a folder, an archive, or one in a registry or repository. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ClusterError } from '#lib';
@@ -9,36 +9,46 @@ import { readChart } from '#spec/chart/chart';
 import type { Chart, ChartDependency } from '#spec/chart/chart';
 import { fits } from '#spec/chart/resolve-values';
 
-export interface OpenOptions {
-  /** Downloads an archive from a registry; `version` may be a constraint, or empty for the newest. */
-  readonly pull: (reference: string, version: string) => Promise<Uint8Array>;
-  /** For a chart in a registry. */
-  readonly version?: string;
+export interface ChartSource {
+  /** A path, an address, `REPOSITORY/NAME`, or a name in `repository`. */
+  readonly reference: string;
+  /** For a chart that is downloaded: may be a constraint, or empty for the newest. */
+  readonly version: string;
+  /** The address of a classic repository. */
+  readonly repository?: string | undefined;
+  readonly isDependency?: boolean;
 }
+
+/** Downloads an archive. */
+type Pull = (source: ChartSource) => Promise<Uint8Array>;
+
+export const isInRepository = (reference: string): boolean =>
+  /^\w[\w.-]*\/\w[\w.-]*$/.test(reference) && !reference.endsWith('.tgz');
 
 /** Maximum length of a dependency chain. */
 const depthMax = 10;
 
 export async function openChart(
-  reference: string,
-  options: OpenOptions,
+  source: ChartSource,
+  pull: Pull,
   depth = 0,
 ): Promise<Chart> {
+  const { reference } = source;
   if (depth > depthMax)
     throw new ClusterError('INVALID_ARGUMENT', `${reference}: dependencies nested too deeply`);
-  const { chart, folder } = await readReference(reference, options);
+  const { chart, folder } = await readReference(source, pull);
   const missing = chart.metadata.dependencies.filter(
     (dependency) => !chart.charts.some((one) => fits(one, dependency)),
   );
   const added: Chart[] = [];
   for (const dependency of missing) {
     const at = locationOf(dependency, chart.metadata.name, folder);
-    const version = at.startsWith('oci://') ? { version: dependency.version } : {};
-    const found = await openChart(at, { pull: options.pull, ...version }, depth + 1);
+    const wanted = { ...at, version: dependency.version, isDependency: true };
+    const found = await openChart(wanted, pull, depth + 1);
     if (!fits(found, dependency))
       throw new ClusterError(
         'FAILED_PRECONDITION',
-        `chart ${chart.metadata.name} depends on ${dependency.name} ${dependency.version}, but ${at} has ${found.metadata.name} ${found.metadata.version}`,
+        `chart ${chart.metadata.name} depends on ${dependency.name} ${dependency.version}, but ${at.repository ?? at.reference} has ${found.metadata.name} ${found.metadata.version}`,
       );
     added.push(found);
   }
@@ -46,23 +56,23 @@ export async function openChart(
 }
 
 async function readReference(
-  reference: string,
-  { pull, version = '' }: OpenOptions,
+  source: ChartSource,
+  pull: Pull,
 ): Promise<{ readonly chart: Chart; readonly folder?: string }> {
-  const isRemote = reference.startsWith('oci://');
-  if (!isRemote && /^[a-z]+:\/\//.test(reference))
-    throw new ClusterError(
-      'INVALID_ARGUMENT',
-      `${reference}: a chart must be a directory, an archive or oci://REGISTRY/PATH/NAME`,
-    );
-  if (!isRemote && (await stat(reference).catch(() => undefined))?.isDirectory() !== false) {
+  const { reference, repository } = source;
+  const isAddress = repository !== undefined || /^[a-z]+:\/\//.test(reference);
+  const stats = isAddress ? undefined : await stat(reference).catch(() => undefined);
+  // As in Helm, a path that exists takes precedence.
+  const isRemote = isAddress || (stats === undefined && isInRepository(reference));
+  if (!isRemote && stats?.isDirectory() !== false) {
     const files = await readChartFolder(reference);
     return { chart: await readChart(reference, files, unpackChart), folder: reference };
   }
   const bytes = isRemote
-    ? await pull(reference, version)
+    ? await pull(source)
     : await readDataFile(reference, { bytesMax: chartBytesMax });
-  return { chart: await readChart(reference, await unpackChart(reference, bytes), unpackChart) };
+  const place = reference.replace(/\?.*/, '');
+  return { chart: await readChart(place, await unpackChart(place, bytes), unpackChart) };
 }
 
 /** Where to find a dependency that is not in the `charts` folder. */
@@ -70,13 +80,16 @@ function locationOf(
   { name, repository }: ChartDependency,
   parent: string,
   folder: string | undefined,
-): string {
+): Pick<ChartSource, 'reference' | 'repository'> {
   // Archives must contain their dependencies: content from a registry must not decide where else we connect.
   const source = folder === undefined ? '' : repository;
-  if (source.startsWith('oci://')) return `${source.replace(/\/$/, '')}/${name}`;
-  if (source.startsWith('file://')) return resolve(folder ?? '', source.slice('file://'.length));
+  if (source.startsWith('oci://')) return { reference: `${source.replace(/\/$/, '')}/${name}` };
+  if (source.startsWith('file://'))
+    return { reference: resolve(folder ?? '', source.slice('file://'.length)) };
+  if (/^https?:\/\//.test(source)) return { reference: name, repository: source };
+  if (/^(?:@|alias:)/.test(source)) return { reference: `${source.replace(/^(?:@|alias:)/, '')}/${name}` };
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `chart ${parent} depends on ${name}, which is missing in its charts/ directory: add it there, or use a repository with file:// or oci://`,
+    `chart ${parent} depends on ${name}, which is missing in its charts/ directory: add it there, or use a repository with file://, oci:// or https://`,
   );
 }

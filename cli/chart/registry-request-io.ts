@@ -21,6 +21,11 @@ export interface RegistryAccess {
   readonly isPlainHttp?: boolean;
 }
 
+export interface Login {
+  readonly username: string;
+  readonly password: string;
+}
+
 export interface RegistryRequest {
   readonly method?: string;
   readonly url: URL;
@@ -96,6 +101,14 @@ export class RegistryConnection {
       'REGISTRY_UNAUTHORIZED',
       `${this.#host}: authentication failed: run 'docker login ${this.#host}' first${denial || second.explanation}`,
     );
+  }
+
+  /** For a plain web server, which gets `login` without a challenge. */
+  download(url: URL, bytesMax: number, login: Login | undefined): Promise<RegistryResponse> {
+    this.#scheme ??= 'https:';
+    if (login !== undefined)
+      this.#authorization = `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`;
+    return this.#follow({ url, bytesMax });
   }
 
   /** As on nodes, a loopback registry may use plain HTTP. */

@@ -116,6 +116,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   listStackRevisions: read('stack', 'history', 'viewer'),
   stopStack: write('stack', 'stop', 'operator'),
   startStack: write('stack', 'start', 'operator'),
+  readStackSecrets: read('stack', 'lookup', 'deployer', sensitive),
   deployStack: write('stack', 'deploy', 'deployer'),
   rollbackStack: write('stack', 'rollback', 'deployer'),
   removeStack: write('stack', 'remove', 'deployer'),

@@ -10,6 +10,7 @@ import {
   VolumeSpec,
 } from '#proto';
 import type { FileReference, MessageCodec, Service, Stack, StackRevision } from '#proto';
+import { namespaceLabel } from '#spec/namespace';
 import type { FileKind } from '../objects/refs.ts';
 import { servicesWith } from '../secrets/file-users.ts';
 import { withNames } from '../stacks/baseline.ts';
@@ -198,6 +199,13 @@ function checkObject<T extends Labelled>(
   const [stack, object] = [stackOf(after), `${type} ${after.name}`];
   const known = stackOf(before) === stack ? before : undefined;
   if (known === undefined) checkName(scope, object, after);
+  // The namespace's other stacks would take it for the Secret, ConfigMap or claim that they refer to.
+  const namespace = after.labels[namespaceLabel];
+  if (namespace !== undefined && namespace !== known?.labels[namespaceLabel])
+    if (!scope.deploys(namespace)) {
+      const need = onStacks(`the namespace ${namespace}`, 'use one with the name of your stack');
+      scope.require(stack, object, [{ ...need, field: 'spec.labels' }]);
+    }
   const added = addedUses(usesOf(codec, after), usesOf(codec, known));
   scope.require(stack, object, needsOf(scope, after, added));
 }

@@ -151,7 +151,7 @@ const sharing = (labels: Readonly<Record<string, string>>): Found =>
 
 /** By the name of the message type. The names of objects, and the stack in their labels, are checked in changes.ts. */
 export const classifications: ReadonlyMap<string, Classification> = new Map([
-  fields(proto.StackSpec, 'labels', {}, 'name'),
+  fields(proto.StackSpec, 'labels', {}, 'name namespace'),
   fields(proto.StackSecret, 'isKept', {}, 'data'),
   fields(proto.StackConfig, 'isKept', {}, 'data'),
   fields(proto.ChartRelease, 'name version appVersion values'),

@@ -42,6 +42,7 @@ import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
+import { isRepeated, joinNamespace, requireOwnNames } from './namespaces.ts';
 import { attachAuthServers } from '../services/service-routes.ts';
 
 const { CREATED, UPDATED, UNCHANGED, REMOVED } = StackChangeKind;
@@ -88,6 +89,7 @@ class StackWriter {
 
   write(): void {
     const { networks, volumes, secrets, configs, services } = this.#content.spec;
+    this.changes.push(...joinNamespace(this.#tx, this.#content.spec, () => this.#newId()));
     for (const spec of networks) this.#note('network', spec, () => this.#network(spec));
     for (const { spec, data } of secrets)
       if (spec !== undefined) this.#note('secret', spec, () => this.#file('secret', spec, data));
@@ -98,7 +100,9 @@ class StackWriter {
     this.#removeServices();
     const before = services.map(({ name }) => this.#tx.serviceByName(name)?.spec);
     this.#services(services);
-    if (this.#content.rollback === undefined) this.#checkCertificates(before);
+    if (this.#content.rollback !== undefined) return;
+    this.#checkCertificates(before);
+    requireOwnNames(this.#tx, this.#content.spec);
   }
 
   /** `before`: the former specs of the services. */
@@ -231,7 +235,7 @@ class StackWriter {
       this.#note('service', spec, () => {
         if (created.has(spec.name)) return this.#createService(spec);
         const kind = this.#updateService(spec);
-        if (kind === UNCHANGED && isUnscheduledJob(spec)) jobs.push(spec.name);
+        if (kind === UNCHANGED && isUnscheduledJob(spec) && isRepeated(spec)) jobs.push(spec.name);
         return kind;
       });
     for (const { name } of specs) {
@@ -344,6 +348,13 @@ class StackWriter {
       nowMs,
       rollback: isReplacing || isNotRun ? rollback : undefined,
     });
+    // A new label, or another hook to wait for, is no reason to run it again.
+    const bare = (one: ServiceSpec): ServiceSpec => ({ ...one, labels: {}, dependsOn: [] });
+    const isSameJob = isUnscheduledJob(spec) && !isReplacing && isSame(bare(spec), bare(old));
+    if (isSameJob && !isRepeated(spec) && !present.isRemoving && rollback === undefined) {
+      reviseService(tx, present, { ...next, jobStatus: present.jobStatus }, nowMs);
+      return UPDATED;
+    }
     const waiting = isReplacing || isJobSpec(spec) ? waitingForAll(spec) : present.dependencyStatus;
     const wasStopped = present.dependencyStatus?.wasStopped === true;
     const dependencyStatus =

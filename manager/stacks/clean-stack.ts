@@ -10,11 +10,14 @@ import {
 } from '#proto';
 import type { Config, Network, Secret, Service, Stack, StackRevision, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
+import type { FileKind } from '../objects/refs.ts';
 import { filesOfSpec } from '../store/file-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { servicesMounting } from '../volumes/service-volumes.ts';
 import { servicesOfStack, startRemoval } from './apply-stack.ts';
 import { leftServices, stackRevisions } from './stack-revisions.ts';
+import { policies, policyLabel } from '#spec/namespace';
+import { isKept, networksOfNamespaces } from './namespaces.ts';
 import { servicesWithRouteSecret } from '../ingress/routes.ts';
 
 /** Maximum objects changed in one transaction, */
@@ -195,6 +198,7 @@ function removeServices(tx: WriteTransaction, stack: Stack, wanted: Wanted, nowM
   for (const service of servicesOfStack(tx, stack.name)) {
     const name = service.spec?.name ?? '';
     if (!wanted.isUnwanted('services', name)) continue;
+    if (isKept(service) && !service.isRemoving && stack.deployment?.isRollback !== true) continue;
     isDone = false;
     if (service.isRemoving) continue;
     if (name === stack.status?.failedService && nowMs < logsUntilMs) recheckAtMs = logsUntilMs;
@@ -202,6 +206,52 @@ function removeServices(tx: WriteTransaction, stack: Stack, wanted: Wanted, nowM
   }
   startRemovals(tx, unwanted);
   return { isDone, recheckAtMs };
+}
+
+const needsVolumes = ({ spec }: Secret | Config): boolean =>
+  spec?.labels[policyLabel] === policies.withVolumes;
+
+/** Whether a secret or config of the stack stays because of its policy. */
+function stayingFiles(
+  tx: ReadTransaction,
+  stack: string,
+  removesVolumes: boolean,
+): (file: Secret | Config) => boolean {
+  const isStaying = (volume: Volume): boolean =>
+    !removesVolumes || isKept(volume) || usersOf(tx, volume).some((one) => isOutliving(one, stack));
+  const hasVolumes = volumesOfStack(tx, stack).some(isStaying);
+  return (file) => isKept(file) || (hasVolumes && needsVolumes(file));
+}
+
+const usersOf = (tx: ReadTransaction, volume: Volume): readonly Service[] =>
+  servicesMounting(tx, volume).flatMap((name) => tx.serviceByName(name) ?? []);
+
+const isOutliving = (service: Service, stack: string): boolean =>
+  service.spec?.labels[stackLabel] !== stack || isKept(service);
+
+const filesOfStack = (tx: ReadTransaction, kind: FileKind, stack: string): (Secret | Config)[] =>
+  [...tx.list(kind)].filter((file) => !file.isReplaced && isOfStack(file, stack));
+
+const keptLine = (type: string, { spec }: Service | Secret | Config | Volume): string =>
+  `${type} ${spec?.name ?? ''} stays, because it has ${policyLabel}=keep: 'tsctl ${type} rm ${spec?.name ?? ''}' removes it`;
+
+/** The objects that their policy keeps when the stack is removed; one line each. */
+function keptByPolicy(tx: ReadTransaction, stack: string, removesVolumes: boolean): string[] {
+  const secrets = filesOfStack(tx, 'secret', stack);
+  const parts = {
+    service: servicesOfStack(tx, stack),
+    secret: secrets,
+    config: filesOfStack(tx, 'config', stack),
+    volume: removesVolumes ? volumesOfStack(tx, stack) : [],
+  };
+  const lines = Object.entries(parts).flatMap(([type, all]) =>
+    [...all].filter(isKept).map((one) => keptLine(type, one)),
+  );
+  if (secrets.filter(needsVolumes).some(stayingFiles(tx, stack, removesVolumes)))
+    lines.push(
+      `the secrets of ${stack} stay with its volumes, so that a new installation has the passwords for their data${removesVolumes ? '' : ': --volumes removes both'}`,
+    );
+  return lines;
 }
 
 /** Objects that others use are kept. `more`: the transaction is full. */
@@ -212,12 +262,13 @@ function removeObjects(
 ): 'done' | 'waiting' | 'more' {
   const { name } = stack;
   const backups = backupsBySecret(tx, name, stack.deployment?.removesVolumes === true);
+  const stays = stayingFiles(tx, name, stack.deployment?.removesVolumes === true);
   let isDone = true;
   let changes = 0;
   for (const kind of ['secret', 'config'] as const)
     for (const file of tx.list(kind)) {
       if (file.isReplaced || !isOfStack(file, name)) continue;
-      if (!wanted.isUnwanted(`${kind}s`, file.spec?.name ?? '')) continue;
+      if (!wanted.isUnwanted(`${kind}s`, file.spec?.name ?? '') || stays(file)) continue;
       if (kind === 'secret' && backups.has((file.spec?.name ?? '').toLowerCase())) continue;
       if (routeUsersOf(tx, kind, file).length > 0) continue;
       const user = userOf(tx, name, 'file', file.id);
@@ -227,9 +278,10 @@ function removeObjects(
       // Its name is free, and the object stays as long as a revision needs it.
       tx.update(kind, { ...file, isReplaced: true });
     }
+  const shared = isUnwantedWhole(stack) ? networksOfNamespaces(tx, stack) : [];
   for (const network of tx.list('network')) {
-    if (!isOfStack(network, name) || !wanted.isUnwanted('networks', network.spec?.name ?? ''))
-      continue;
+    const isOwn = isOfStack(network, name) && wanted.isUnwanted('networks', network.spec?.name ?? '');
+    if (!isOwn && !shared.includes(network.id)) continue;
     const user = userOf(tx, name, 'network', network.id);
     if (user === 'own') isDone = false;
     if (user !== 'none') continue;
@@ -239,7 +291,7 @@ function removeObjects(
   const result = isDone ? 'done' : 'waiting';
   if (stack.deployment?.removesVolumes !== true) return result;
   for (const volume of tx.list('volume')) {
-    if (volume.isRemoving || !isOfStack(volume, name)) continue;
+    if (volume.isRemoving || !isOfStack(volume, name) || isKept(volume)) continue;
     if (servicesMounting(tx, volume).length > 0) continue;
     if (++changes > changesPerStep) return 'more';
     tx.update('volume', { ...volume, isRemoving: true });
@@ -253,7 +305,7 @@ export function usedByOthers(
   stack: string,
   removesVolumes: boolean,
 ): readonly string[] {
-  const lines: string[] = [];
+  const lines = keptByPolicy(tx, stack, removesVolumes);
   for (const [secret, volume] of backupsBySecret(tx, stack, removesVolumes)) {
     const file = tx.byName('secret', secret);
     if (file !== undefined && isOfStack(file, stack))
@@ -278,10 +330,8 @@ export function usedByOthers(
   for (const network of tx.list('network'))
     if (isOfStack(network, stack))
       note('network', network.spec?.name ?? '', tx.byIndex('service', 'network', network.id));
-  for (const volume of removesVolumes ? volumesOfStack(tx, stack) : []) {
-    const users = servicesMounting(tx, volume).flatMap((name) => tx.serviceByName(name) ?? []);
-    note('volume', volume.spec?.name ?? '', users);
-  }
+  for (const volume of removesVolumes ? volumesOfStack(tx, stack) : [])
+    note('volume', volume.spec?.name ?? '', usersOf(tx, volume));
   for (const name of removesVolumes ? localVolumesOf(tx, stack) : [])
     lines.push(
       `local volume ${name} stays on its nodes: an admin can remove it with 'tsctl volume rm --local ${name}'`,
@@ -315,15 +365,25 @@ export function removeLeftVolumes(
   tx: WriteTransaction,
   stack: string,
 ): readonly string[] | undefined {
-  const volumes = tx.byName('stack', stack) === undefined ? volumesOfStack(tx, stack) : [];
-  if (volumes.length === 0) return undefined;
+  if (tx.byName('stack', stack) !== undefined) return undefined;
+  const volumes = volumesOfStack(tx, stack);
+  const secrets = filesOfStack(tx, 'secret', stack).filter(needsVolumes);
+  if (volumes.length + secrets.length === 0) return undefined;
   const lines: string[] = [];
   let changes = 0;
   for (const volume of volumes) {
     const [user] = servicesMounting(tx, volume);
-    if (user !== undefined)
+    if (isKept(volume)) lines.push(keptLine('volume', volume));
+    else if (user !== undefined)
       lines.push(`volume ${volume.spec?.name ?? ''} stays, because it is in use by ${user}`);
     else if (++changes <= changesPerStep) tx.update('volume', { ...volume, isRemoving: true });
+  }
+  for (const secret of volumesOfStack(tx, stack).length === 0 ? secrets : []) {
+    const isUsed =
+      userOf(tx, stack, 'file', secret.id) !== 'none' ||
+      routeUsersOf(tx, 'secret', secret).length > 0 ||
+      backupsBySecret(tx, stack, true).has((secret.spec?.name ?? '').toLowerCase());
+    if (!isUsed && ++changes <= changesPerStep) tx.update('secret', { ...secret, isReplaced: true });
   }
   if (changes > changesPerStep)
     lines.push(`${changes - changesPerStep} more volumes are left: run the command again`);
@@ -341,7 +401,7 @@ export function removeStack(
   tx.update('stack', { ...stack, status, deployment: StackDeployment.create({ removesVolumes }) });
   startRemovals(
     tx,
-    servicesOfStack(tx, stack.name).filter(({ isRemoving }) => !isRemoving),
+    servicesOfStack(tx, stack.name).filter((one) => !one.isRemoving && !isKept(one)),
   );
 }
 

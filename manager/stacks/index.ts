@@ -3,6 +3,7 @@
  */
 export { removeListed, servicesOfStack } from './apply-stack.ts';
 export { deployStack, withKeptFiles } from './deploy-stack.ts';
+export { manifestSecrets } from './namespaces.ts';
 export { stackImagesToResolve } from './stack-images.ts';
 export { StackLoop } from './stack-loop.ts';
 export { contentOf, findStackRevision, stackRevisions } from './stack-revisions.ts';

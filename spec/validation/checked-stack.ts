@@ -2,6 +2,7 @@
 import { ClusterError } from '#lib';
 import { ChartRelease, StackSpec } from '#proto';
 import type { ContainerFile, StackSecret } from '#proto';
+import { namespaceNetwork } from '../namespace.ts';
 import { stackLabel } from '../stack-label.ts';
 import { invalid, quoted, requireCount } from './invalid.ts';
 import { limits } from '../limits.ts';
@@ -30,6 +31,17 @@ export function within<T>(what: string, work: () => T): T {
     const { code, details, message } = error;
     throw new ClusterError(code, `${what}: ${message}`, { details, cause: error });
   }
+}
+
+/** Shorter than in Kubernetes, because it is part of the name of a network. */
+const namespaceLengthMax = limits.nameLengthMax - namespaceNetwork('').length;
+
+function validateNamespace(name: string): void {
+  if (name.length > namespaceLengthMax || !/^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/.test(name))
+    throw invalid(
+      'spec.namespace',
+      `invalid namespace ${quoted(name)}: use lower-case letters and digits, with - between them, at most ${namespaceLengthMax} characters`,
+    );
 }
 
 /** Adds the stack's label to each part, and validates it with `check`. */
@@ -62,6 +74,7 @@ export function checkedStack(given: StackSpec | undefined): StackSpec {
   const spec = StackSpec.create(given);
   const { name, labels, services, networks, volumes, secrets, configs, chart, tests } = spec;
   validateName('spec.name', 'stack name', name);
+  if (spec.namespace !== '') validateNamespace(spec.namespace);
   validateLabels('spec.labels', '--label', labels);
   requireCount('spec.services', 'services per stack', services, limits.stackServicesMax);
   requireCount('spec.tests', 'tests per stack', tests, limits.stackServicesMax);

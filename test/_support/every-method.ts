@@ -146,6 +146,7 @@ export function everyMethod(
     pullImage: ['deployer', { image: 'not an image' }],
     planChanges: ['deployer', { change }],
     applyPlan: ['deployer', { sealed: data }],
+    readStackSecrets: ['deployer', { name: stack }],
     rollbackStack: ['deployer', { ref: stack }],
     deployStack: ['deployer', { spec: StackSpec.create({ name: own }) }],
     convertVolume: ['deployer*', { name: 'none-such' }],

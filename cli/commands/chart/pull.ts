@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { unpackChart } from '../../chart/chart-archive-io.ts';
 import { writeArchive, writeChartFolder } from '../../chart/chart-files-io.ts';
-import { pullChart } from '../../chart/chart-registry-io.ts';
 import { readChart } from '#spec/chart/chart';
-import { addSourceFlags, registryAccess } from '../../chart/source-flags.ts';
+import { addSourceFlags, pullSource, sourceOf } from '../../chart/source-flags.ts';
 import type { SourceFlags } from '../../chart/source-flags.ts';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
@@ -17,7 +16,7 @@ interface Options extends SourceFlags {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<CHART>', 'chart reference: oci://REGISTRY/PATH/NAME')
+      .argument('<CHART>', 'oci://REGISTRY/PATH/NAME, a name in --repo, or REPO/NAME after helm repo add')
       .option('-d, --destination <dir>', 'directory to write the archive to', '.')
       .option('--untar', 'unpack the archive')
       .option('--untardir <dir>', 'directory to unpack into, relative to the destination', '.');
@@ -25,10 +24,10 @@ export const command: CommandModule = {
     addExamples(command, [
       'tsctl chart pull oci://registry.example/charts/web --version ^1.2',
       'tsctl chart pull oci://registry.example/charts/web --untar',
+      'tsctl chart pull redis --repo https://charts.example',
     ]);
     command.action(async (reference: string, options: Options) => {
-      const access = await registryAccess(cli, options);
-      const { archive, name, digest } = await pullChart(reference, options.version ?? '', access);
+      const { archive, name, digest } = await pullSource(cli, sourceOf(reference, options), options);
       const files = await unpackChart(name, archive);
       const { metadata } = await readChart(name, files, unpackChart);
       if (options.untar === true) {

@@ -5,6 +5,7 @@ import {
   GetStackResponse,
   ListStackRevisionsResponse,
   ListStacksResponse,
+  ReadStackSecretsResponse,
   RemoveStackResponse,
   RollbackStackResponse,
   Stack,
@@ -22,6 +23,7 @@ import {
   contentOf,
   deployStack,
   findStackRevision,
+  manifestSecrets,
   requestRunState,
   servicesOfStack,
   stackImagesToResolve,
@@ -49,6 +51,7 @@ type StackHandlers = Pick<
   | 'listStacks'
   | 'getStack'
   | 'listStackRevisions'
+  | 'readStackSecrets'
   | 'removeStack'
 >;
 
@@ -204,6 +207,12 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
           revisions: revisions.map((one) => infoOf(one, stack)),
         });
       });
+    },
+
+    async readStackSecrets({ name }, { signal }) {
+      await store.readBarrier(signal);
+      const secrets = store.view((tx) => manifestSecrets(tx, name));
+      return ReadStackSecretsResponse.create({ secrets });
     },
 
     async removeStack(request) {

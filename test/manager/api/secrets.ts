@@ -115,6 +115,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   listStacks: {},
   getStack: { ref: 'shop' },
   listStackRevisions: { ref: 'shop' },
+  readStackSecrets: { name: 'shop' },
   removeStack: { ref: 'shop' },
   upgradeNode: undefined,
   // These return process output.
