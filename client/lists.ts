@@ -2,7 +2,7 @@
 import { ControlService, Task, Volume } from '#proto';
 import type { ListTasksRequest, Network, Node, Service, ServiceCounts } from '#proto';
 import type { AuditRecord, ListAuditRecordsRequest, TokenDetails, UserDetails } from '#proto';
-import type { CertificateStatus } from '#proto';
+import type { CertificateStatus, Secret } from '#proto';
 import type { CallLimits, Connection } from './connection.ts';
 
 /** Reads all pages. `readPage` returns the start of the next page, or '' after the last one. */
@@ -107,6 +107,23 @@ export async function listVolumes(connection: Connection): Promise<readonly Volu
     return page.nextAfterId;
   });
   return volumes.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
+}
+
+/** Without their data. */
+export async function listFiles(
+  connection: Connection,
+  kind: 'secret' | 'config',
+): Promise<readonly Secret[]> {
+  const files: Secret[] = [];
+  await readPages(async (afterId) => {
+    const page =
+      kind === 'secret'
+        ? await connection.call(ControlService.listSecrets, { afterId })
+        : await connection.call(ControlService.listConfigs, { afterId });
+    files.push(...('secrets' in page ? page.secrets : page.configs));
+    return page.nextAfterId;
+  });
+  return files;
 }
 
 export async function listUsers(connection: Connection): Promise<readonly UserDetails[]> {

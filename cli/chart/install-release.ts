@@ -11,6 +11,9 @@ import { readDeployedStack } from '#client/stack/deployed-stack';
 import { withLogins } from '../stack/registry-logins.ts';
 import { prepareRelease } from '#spec/chart/release-spec';
 import type { CurrentRelease } from '#client/stack/release';
+import { readNamespace } from '#client/stack/namespace';
+import { ignoreRolesHelp } from '../flags/shared-flags.ts';
+import type { HooksFlag, NamespaceFlag } from './release-flags.ts';
 import { addSourceFlags, openSource } from './source-flags.ts';
 import type { SourceFlags } from './source-flags.ts';
 import { addValueFlags, chartEnvironment } from './value-flags.ts';
@@ -18,7 +21,9 @@ import type { ValueFlags } from './value-flags.ts';
 import type { Values } from '#spec/chart/values';
 import { warner } from '../cli.ts';
 
-export interface ReleaseFlags extends SourceFlags, ValueFlags, PlanFlags {
+export interface ReleaseFlags extends SourceFlags, ValueFlags, PlanFlags, NamespaceFlag, HooksFlag {
+  readonly ignoreRoles?: boolean;
+  readonly wait?: boolean;
   readonly atomic?: boolean;
   readonly detach?: boolean;
   readonly quiet?: boolean;
@@ -30,8 +35,12 @@ export function addReleaseFlags(command: Command): void {
   addValueFlags(command);
   addSourceFlags(command);
   command
+    .option('-n, --namespace <name>', "namespace of a Kubernetes chart (default: the release's, or 'default')")
+    .option('--create-namespace', 'has no effect: namespaces are created as needed')
+    .option('--ignore-roles', ignoreRolesHelp)
+    .option('--no-hooks', "do not run the chart's hooks")
     .option('--atomic', 'if a service fails, roll back to the previous version (default true)')
-    .option('--wait', 'wait until all services are healthy (default true)')
+    .option('--wait', 'wait until all services are healthy (default true); if given, also before post-install and post-upgrade hooks')
     .option('-d, --detach', 'exit immediately instead of waiting')
     .option('-q, --quiet', 'suppress progress output')
     .option(
@@ -60,12 +69,21 @@ export async function installRelease(
   const timeoutMs = flags.timeout === undefined ? 0 : parseDuration('--timeout', flags.timeout);
   const revision = current?.stack.revision ?? 0;
   const chart = await openSource(cli, reference, flags);
-  const release = { name, revision: revision + 1, isUpgrade: current !== undefined };
+  const namespace = flags.namespace ?? (current?.spec.namespace || 'default');
+  // The install hooks of a release that has never worked are still to be run.
+  const isUpgrade =
+    current !== undefined && (current.spec.namespace === '' || current.stack.lastGoodRevision > 0);
+  const release = { name, namespace, revision: revision + 1, isUpgrade };
+  const place = { stack: name, namespace, isDeployed: current !== undefined };
   const deployed = current && (await readDeployedStack(connection, name, false));
   const options = {
     ...chartEnvironment,
     deployed,
     readProxies: () => readDeployedProxies(connection, name),
+    readState: () => readNamespace(connection, place),
+    ignoresRoles: flags.ignoreRoles === true,
+    skipsHooks: flags.hooks === false,
+    awaitsHealth: flags.wait === true,
     warn: warner(cli),
   };
   const prepared = await prepareRelease(chart, values, release, options);
@@ -85,7 +103,7 @@ export async function installRelease(
   const isDetached = flags.detach === true;
   const isQuiet = flags.quiet === true;
   await deployStack(cli, connection, spec, { ...settings, isDetached, isQuiet });
-  const done = `${current === undefined ? 'installed' : 'upgraded'}${isDetached ? ' in the background' : ''}`;
+  const done = `${isUpgrade ? 'upgraded' : 'installed'}${isDetached ? ' in the background' : ''}`;
   const what = `${chart.metadata.name} ${chart.metadata.version}`;
   cli.terminal.out(`Release ${name} is ${done}: ${what}\n`);
   if (notes !== '' && flags.quiet !== true) cli.terminal.out(`\n${notes}\n`);

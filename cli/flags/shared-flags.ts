@@ -38,3 +38,6 @@ export const once =
     if (earlier === undefined) return value;
     throw new UsageError(`${flag} is repeated: give it only once`);
   };
+
+export const ignoreRolesHelp =
+  'run workloads that are bound to Kubernetes roles, although there is no API for them to call';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import { readProject } from '#spec/compose/index';
-import type { ComposeProject, ComposeService, ReadProject } from '#spec/compose/index';
+import type { ComposeProject, ComposeService, ProjectFiles, ReadProject } from '#spec/compose/index';
 import { projectFiles } from './project-files-io.ts';
 import { collect, flagOf } from '../flags/shared-flags.ts';
 import type { SupportReport } from '#spec/compose/check-support';
@@ -89,6 +89,7 @@ export async function readFiles(
   cli: Cli,
   name: string | undefined,
   flags: ProjectFlags,
+  files: ProjectFiles = projectFiles(cli.signal),
 ): Promise<ReadProject> {
   const request = {
     files: flags.composeFile ?? [],
@@ -100,7 +101,7 @@ export async function readFiles(
     ...(flags.projectDirectory === undefined ? {} : { projectFolder: flags.projectDirectory }),
     ...(name === undefined ? {} : { name }),
   };
-  const read = await readProject(request, projectFiles(cli.signal));
+  const read = await readProject(request, files);
   return { ...read, project: withUsedObjects(read.project) };
 }
 

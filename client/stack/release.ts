@@ -11,14 +11,20 @@ export interface CurrentRelease {
   readonly chart: ChartRelease;
 }
 
-/** Undefined if no stack has this name. FAILED_PRECONDITION if the stack was not installed from a chart. */
+/** Undefined if no stack has this name. FAILED_PRECONDITION if the stack was not installed from a chart, or is in another namespace than a given one. */
 export async function findRelease(
   connection: Connection,
   name: string,
+  namespace?: string,
 ): Promise<CurrentRelease | undefined> {
   try {
     const { stack, spec } = await connection.call(ControlService.getStack, { ref: name });
     if (stack === undefined || spec === undefined) return undefined;
+    if (spec.namespace !== '' && spec.namespace !== (namespace ?? spec.namespace))
+      throw new ClusterError(
+        'FAILED_PRECONDITION',
+        `${name} is in namespace ${spec.namespace}, not in ${namespace}: the names of releases are unique in the whole cluster`,
+      );
     if (spec.chart !== undefined) return { stack, spec, chart: spec.chart };
   } catch (error) {
     if (hasCode(error, 'NOT_FOUND')) return undefined;
@@ -33,8 +39,9 @@ export async function findRelease(
 export async function requireRelease(
   connection: Connection,
   name: string,
+  namespace?: string,
 ): Promise<CurrentRelease> {
-  const found = await findRelease(connection, name);
+  const found = await findRelease(connection, name, namespace);
   if (found !== undefined) return found;
   throw new ClusterError('NOT_FOUND', `release ${name} not found: see 'tsctl chart ls'`);
 }

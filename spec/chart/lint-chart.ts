@@ -6,7 +6,9 @@ import type { Chart } from './chart.ts';
 import { renderChart } from './render-chart.ts';
 import { resolveValues } from './resolve-values.ts';
 import type { Values } from './values.ts';
-import type { ChartEnvironment } from './chart-functions-io.ts';
+import { kubernetesStack } from './kubernetes-release.ts';
+import type { KubernetesOptions } from './kubernetes-release.ts';
+import type { Release } from './template-data.ts';
 import { stackOf } from './release-spec.ts';
 
 export interface Finding {
@@ -19,7 +21,7 @@ export async function lintChart(
   path: string,
   values: Values,
   open: () => Promise<Chart>,
-  environment: ChartEnvironment,
+  environment: Omit<KubernetesOptions, 'warn'> & Pick<Release, 'namespace'>,
 ): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
   const find = (severity: Finding['severity'], text: string): unknown =>
@@ -41,14 +43,19 @@ export async function lintChart(
     const resolved = resolveValues(chart, values);
     await checkValues(resolved);
     const needed = new Set<string>();
+    const { namespace } = environment;
+    const release = { name: 'test-release', namespace, revision: 1, isUpgrade: false };
     const rendered = renderChart(
       resolved,
-      { name: 'test-release', revision: 1, isUpgrade: false },
+      release,
       { ...environment, onRefusal: (message) => needed.add(message) },
     );
     for (const message of needed) find('INFO', `templates: needs values: ${message}`);
     if (rendered.documents.length === 0) find('ERROR', 'templates: nothing is rendered');
-    else if (needed.size === 0) {
+    else if (needed.size === 0 && rendered.format === 'kubernetes') {
+      const warn = (text: string): unknown => find('WARNING', text);
+      kubernetesStack(rendered, release, undefined, () => rendered, { ...environment, warn });
+    } else if (needed.size === 0) {
       const stack = await stackOf('test-release', rendered, { ...environment, isChecked: true });
       for (const warning of stack.warnings) find('WARNING', warning);
     }

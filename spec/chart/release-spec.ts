@@ -13,9 +13,12 @@ import { chartRoot, projectContents, readChartProject } from './chart-project.ts
 import type { Chart } from './chart.ts';
 import { checkValues } from './check-values.ts';
 import { withKeptSecrets, withoutSecrets } from './kept-values.ts';
+import { kubernetesStack, lookupIn } from './kubernetes-release.ts';
+import type { KubernetesOptions, ReleaseState } from './kubernetes-release.ts';
 import { renderChart } from './render-chart.ts';
 import type { RenderedChart } from './render-chart.ts';
 import { resolveValues } from './resolve-values.ts';
+import type { ResolvedChart } from './resolve-values.ts';
 import type { Release } from './template-data.ts';
 import type { Values } from './values.ts';
 import type { ChartEnvironment } from './chart-functions-io.ts';
@@ -136,23 +139,60 @@ function convertedStack(
   };
 }
 
+interface ReleaseOptions extends StackOptions, KubernetesOptions {
+  /** Called only for charts that render Kubernetes manifests. */
+  readonly readState: () => Promise<ReleaseState>;
+}
+
+/** Undefined as soon as the chart calls `lookup`. */
+function renderedAlone(
+  resolved: ResolvedChart,
+  release: Release,
+  options: ChartEnvironment,
+): RenderedChart | undefined {
+  const asked: unknown[] = [];
+  const lookup = (query: unknown): never => {
+    asked.push(query);
+    throw new UsageError('lookup needs the cluster');
+  };
+  try {
+    return renderChart(resolved, release, { ...options, lookup });
+  } catch (error) {
+    if (asked.length === 0) throw error;
+    return undefined;
+  }
+}
+
+async function releaseStack(
+  resolved: ResolvedChart,
+  release: Release,
+  { warn, ...options }: ReleaseOptions,
+): Promise<PreparedRelease> {
+  const alone = renderedAlone(resolved, release, options);
+  const state = alone?.format === 'compose' ? undefined : await options.readState();
+  const render = (): RenderedChart =>
+    renderChart(resolved, release, { ...options, lookup: state && lookupIn(state, release) });
+  const rendered = alone ?? render();
+  const { notes } = rendered;
+  if (rendered.format === 'kubernetes')
+    return { spec: kubernetesStack(rendered, release, state, render, { ...options, warn }), notes };
+  const { spec, warnings } = await stackOf(release.name, rendered, options);
+  for (const message of warnings) warn(message);
+  return { spec, notes };
+}
+
 /** `given`: the user's values, without the chart's defaults. */
 export async function prepareRelease(
   chart: Chart,
   given: Values,
   release: Release,
-  { warn, ...options }: StackOptions & { readonly warn: (text: string) => void },
+  options: ReleaseOptions,
 ): Promise<PreparedRelease> {
   const resolved = resolveValues(chart, given);
   await checkValues(resolved);
-  const rendered = renderChart(resolved, release, options);
-  const stack = await stackOf(release.name, rendered, options);
-  for (const message of stack.warnings) warn(message);
+  const { spec, notes } = await releaseStack(resolved, release, options);
   const { name, version, appVersion } = chart.metadata;
   const values = JSON.stringify(withoutSecrets(resolved, given));
-  const spec = {
-    ...stack.spec,
-    chart: ChartRelease.create({ name, version, appVersion, values }),
-  };
-  return { spec: withKeptSecrets(spec, options.nameOf ?? plainName), notes: rendered.notes };
+  const whole = { ...spec, chart: ChartRelease.create({ name, version, appVersion, values }) };
+  return { spec: withKeptSecrets(whole, options.nameOf ?? plainName), notes };
 }

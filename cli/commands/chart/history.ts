@@ -1,5 +1,7 @@
 import { StackRevisionInfo, toJson } from '#proto';
 import { requireRelease } from '#client/stack/release';
+import { addNamespaceFlag } from '../../chart/release-flags.ts';
+import type { NamespaceFlag } from '../../chart/release-flags.ts';
 import type { CommandModule } from '../../command.ts';
 import { addListFlags } from '../../flags/shared-flags.ts';
 import { shortTexts } from '../../output/fit-table.ts';
@@ -18,10 +20,11 @@ export const command: CommandModule = {
   configure(command, cli) {
     command.argument('<NAME>', 'name of the release');
     command.option('--no-trunc', 'do not truncate output');
+    addNamespaceFlag(command);
     addListFlags(command, ['tsctl chart history site', 'tsctl chart rollback site 3']);
-    command.action(async (name: string, options: ListOptions) => {
+    command.action(async (name: string, options: ListOptions & NamespaceFlag) => {
       const connection = await cli.connect();
-      await requireRelease(connection, name);
+      await requireRelease(connection, name, options.namespace);
       const nowMs = cli.clock.now();
       printList(cli, options, {
         headers: ['REVISION', 'UPDATED', 'STATUS', 'CHART', 'APP VERSION', 'DESCRIPTION', 'AUTHOR'],

@@ -22,6 +22,8 @@ export const command: CommandModule = {
     addExamples(command, [
       'tsctl chart install site charts/web --set replicas=3',
       'tsctl chart install site oci://registry.example/charts/web --version ^1.2',
+      '# A public Helm chart',
+      'tsctl chart install db postgresql --repo https://charts.example -n shop',
     ]);
     command.action((name: string, reference: string, options: ReleaseFlags) =>
       withPlanCodes(options, () => install(cli, name, reference, options)),
@@ -37,7 +39,7 @@ async function install(
 ): Promise<void> {
   const values = await readValues(cli, options);
   const connection = await cli.connect();
-  const current = await findRelease(connection, name);
+  const current = await findRelease(connection, name, options.namespace);
   const isLeftOver =
     current?.stack.status?.state === StackState.FAILED && current.stack.lastGoodRevision === 0;
   if (current !== undefined && !isLeftOver)

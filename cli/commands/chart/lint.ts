@@ -5,10 +5,12 @@ import type { SourceFlags } from '../../chart/source-flags.ts';
 import { addValueFlags, readValues, chartEnvironment } from '../../chart/value-flags.ts';
 import type { ValueFlags } from '../../chart/value-flags.ts';
 import type { CommandModule } from '../../command.ts';
-import { addExamples } from '../../flags/shared-flags.ts';
+import { addExamples, ignoreRolesHelp } from '../../flags/shared-flags.ts';
 import { resolve } from 'node:path';
 
 interface Options extends Omit<SourceFlags, 'version'>, ValueFlags {
+  readonly namespace?: string;
+  readonly ignoreRoles?: boolean;
   readonly strict?: boolean;
   readonly quiet?: boolean;
 }
@@ -17,6 +19,8 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<CHART...>', 'chart directories or archives')
+      .option('-n, --namespace <name>', 'namespace to render the charts for')
+      .option('--ignore-roles', ignoreRolesHelp)
       .option('--strict', 'also fail on warnings')
       .option('--quiet', 'only print warnings and errors');
     addValueFlags(command);
@@ -30,7 +34,7 @@ export const command: CommandModule = {
           resolve(path),
           values,
           () => openSource(cli, path, options),
-          chartEnvironment,
+          { ...chartEnvironment, namespace: options.namespace, ignoresRoles: options.ignoreRoles === true },
         );
         const isBad = found.some(
           ({ severity }) =>

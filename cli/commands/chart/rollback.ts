@@ -1,11 +1,13 @@
 import { requireRelease } from '#client/stack/release';
+import { addHooksFlag, addNamespaceFlag, requireNoHooks } from '../../chart/release-flags.ts';
+import type { HooksFlag, NamespaceFlag } from '../../chart/release-flags.ts';
 import type { CommandModule } from '../../command.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { countMax } from '#spec/service/settings/setting';
 import { rollbackStack } from '../../stack/rollback-stack.ts';
 
-interface Options {
+interface Options extends NamespaceFlag, HooksFlag {
   readonly detach?: boolean;
   readonly quiet?: boolean;
 }
@@ -20,12 +22,14 @@ export const command: CommandModule = {
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services');
+    addNamespaceFlag(command);
+    addHooksFlag(command, 'rollback');
     addExamples(command, ['tsctl chart rollback site', 'tsctl chart rollback site 3']);
     command.action(async (name: string, revision: string | undefined, options: Options) => {
       const toRevision =
         revision === undefined ? 0 : parseInteger('REVISION', revision, 1, countMax);
       const connection = await cli.connect();
-      await requireRelease(connection, name);
+      requireNoHooks(await requireRelease(connection, name, options.namespace), 'rollback', options);
       await rollbackStack(cli, connection, name, {
         toRevision,
         isDetached: options.detach === true,

@@ -5,6 +5,8 @@ import { requireRelease } from '#client/stack/release';
 import type { Cli } from '../../cli.ts';
 import { listTasks } from '#client/lists';
 import type { Connection } from '#client/connection';
+import { addNamespaceFlag } from '../../chart/release-flags.ts';
+import type { NamespaceFlag } from '../../chart/release-flags.ts';
 import type { CommandModule } from '../../command.ts';
 import { parseDuration } from '#spec/scalars/duration';
 import { addExamples } from '../../flags/shared-flags.ts';
@@ -14,7 +16,7 @@ import { createOneOffJob, followOneOffJob } from '#client/one-off-job';
 import { stackLabel } from '#spec/stack-label';
 import { lastOutput } from '#client/logs/last-output';
 
-interface Options {
+interface Options extends NamespaceFlag {
   readonly logs?: boolean;
   readonly timeout: string;
 }
@@ -23,16 +25,17 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "Runs a release's tests: the services in its chart's templates/tests, one at a time.",
+        "Runs a release's tests, one at a time: the test hooks of a Kubernetes chart, or the services in templates/tests.",
       )
       .argument('<NAME>', 'name of the release')
       .option('--logs', 'also print the output of tests that succeed')
       .option('--timeout <duration>', 'time to wait for each test', '5m');
+    addNamespaceFlag(command);
     addExamples(command, ['tsctl chart test site', 'tsctl chart test --logs site']);
     command.action(async (name: string, options: Options) => {
       const timeoutMs = parseDuration('--timeout', options.timeout) || Infinity;
       const connection = await cli.connect();
-      const { tests } = (await requireRelease(connection, name)).spec;
+      const { tests } = (await requireRelease(connection, name, options.namespace)).spec;
       if (tests.length === 0) throw new ClusterError('NOT_FOUND', `release ${name} has no tests`);
       let failed = 0;
       for (const test of tests)

@@ -1,4 +1,6 @@
 import { findRelease, requireRelease } from '#client/stack/release';
+import { addHooksFlag, addNamespaceFlag, requireNoHooks } from '../../chart/release-flags.ts';
+import type { HooksFlag, NamespaceFlag } from '../../chart/release-flags.ts';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { addWaitFlags } from '../../service/progress/wait-flags.ts';
@@ -14,13 +16,16 @@ export const command: CommandModule = {
         '-v, --volumes',
         'also remove the volumes and their data, even after the releases are gone',
       );
+    addNamespaceFlag(command);
+    addHooksFlag(command, 'delete');
     addWaitFlags(command, 'exit immediately instead of waiting for the removal to finish');
     addExamples(command, ['tsctl chart uninstall site']);
-    command.action(async (names: readonly string[], options: RemovalFlags) => {
+    command.action(async (names: readonly string[], options: RemovalFlags & NamespaceFlag & HooksFlag) => {
       const connection = await cli.connect();
       // The volumes of a release outlive it.
       const check = options.volumes === true ? findRelease : requireRelease;
-      await removeStacks(cli, connection, names, options, (name) => check(connection, name));
+      await removeStacks(cli, connection, names, options, async (name) =>
+ requireNoHooks(await check(connection, name, options.namespace), 'delete', options));
     });
   },
 };

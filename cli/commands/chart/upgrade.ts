@@ -64,7 +64,7 @@ async function upgrade(cli: Cli, name: string, reference: string, options: Optio
   const given = await readValues(cli, options);
   const connection = await cli.connect();
   const find = options.install === true ? findRelease : requireRelease;
-  const current = await find(connection, name);
+  const current = await find(connection, name, options.namespace);
   const values = valuesAfter(current, given, options);
   await installRelease(cli, connection, { name, reference, values, current }, options);
 }

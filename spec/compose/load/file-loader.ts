@@ -101,6 +101,12 @@ export class FileLoader {
       for (const document of await this.documents(path, from, 'include')) {
         if (--this.#documentsLeft < 0)
           throw new UsageError(`more than ${documentsMax} files are included: remove some`);
+        if (document.root.entries.has('apiVersion') && document.root.entries.has('kind'))
+          throw problemAt(
+            document.root.at,
+            '',
+            "this is a Kubernetes manifest, not a Compose file: deploy it with 'tsctl apply -f'",
+          );
         const { root, cleared } = await this.#complete(document, path, scope);
         project =
           project === undefined ? root : mergedProjects(withoutPaths(project, cleared), root);

@@ -1,0 +1,131 @@
+/**
+ * `tsctl apply -f`. As with kubectl, files add to what was applied before, so a stack keeps its objects in a secret, and
+ * all of them are converted together.
+ */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { ClusterError, UsageError } from '#lib';
+import { ControlService, SecretSpec, StackSecret, StackState } from '#proto';
+import type { ServiceSpec, StackSpec } from '#proto';
+import type { Connection } from '#client/connection';
+import { listServices } from '#client/lists';
+import { unlessMissing } from '#client/stack/deployed-stack';
+import { readNamespace } from '#client/stack/namespace';
+import { convertManifests, splitManifests } from '#spec/kubernetes/index';
+import type { Manifest } from '#spec/kubernetes/index';
+import { keepingData, withPolicies } from '#spec/kubernetes/policies';
+import { limits } from '#spec/limits';
+import { appliedLabel, kindLabel, nameLabel } from '#spec/namespace';
+import { withHooks } from '#spec/chart/release-hooks';
+import { warner } from '../cli.ts';
+import type { Cli } from '../cli.ts';
+
+export interface ManifestFlags {
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly prune?: boolean;
+  readonly ignoreRoles?: boolean;
+}
+
+interface Applied {
+  /** By kind and name, as in `Deployment/web`. */
+  readonly objects: Readonly<Record<string, unknown>>;
+  readonly ignoresRoles: boolean;
+}
+
+const earlierFile = '(applied earlier)';
+
+function recordOf(stack: string, { objects, ignoresRoles }: Applied): StackSecret {
+  const sorted = Object.entries(objects).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const data = gzipSync(JSON.stringify({ objects: Object.fromEntries(sorted), ignoresRoles }));
+  // The byte that names the operating system.
+  data[9] = 0xff;
+  if (data.length > limits.secretBytesMax)
+    throw new UsageError(`the manifests of stack ${stack} are too large: put some into another stack with --name`);
+  const spec = SecretSpec.create({ name: `${stack.slice(0, 54)}_manifests`, labels: { [appliedLabel]: 'true' } });
+  return StackSecret.create({ spec, data });
+}
+
+function appliedIn(stack: string, secrets: readonly StackSecret[]): Applied {
+  const record = secrets.find(({ spec }) => spec?.labels[appliedLabel] !== undefined);
+  try {
+    const text = gunzipSync(record?.data ?? '', { maxOutputLength: 64 << 20 }).toString();
+    const { objects, ignoresRoles } = JSON.parse(text) as Applied;
+    return { objects: Object.fromEntries(Object.entries(objects)), ignoresRoles };
+  } catch {
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `the record of what was applied to stack ${stack} is missing or damaged: apply all of its files with --prune`,
+    );
+  }
+}
+
+/** The namespace of the flag, or else the one that the objects name. */
+export const namespaceOf = (manifests: readonly Manifest[], given: string | undefined): string | undefined =>
+  given ?? splitManifests(manifests).find(({ namespace }) => namespace !== '')?.namespace;
+
+/** Prints the warnings. Hooks run as for a chart. */
+export function manifestStack(
+  cli: Cli,
+  manifests: readonly Manifest[],
+  options: Parameters<typeof convertManifests>[1],
+  isDeployed = false,
+): StackSpec {
+  const warn = (text: string): void => {
+    if (!text.startsWith(earlierFile) || text.endsWith('like it)')) warner(cli)(text);
+  };
+  const converted = convertManifests(manifests, { ...options, warn, rolesFlag: '--ignore-roles' });
+  for (const text of converted.warnings) warn(text);
+  const action = isDeployed ? 'upgrade' : 'install';
+  const spec = withHooks(converted.spec, converted.hooks, { action, awaitsHealth: false, warn });
+  return withPolicies(spec, converted, false);
+}
+
+/** The stack with these manifests, and the revision that it is based on. */
+export async function appliedStack(
+  cli: Cli,
+  manifests: readonly Manifest[],
+  flags: ManifestFlags,
+): Promise<{ readonly connection: Connection; readonly spec: StackSpec; readonly revision: number }> {
+  const objects = splitManifests(manifests);
+  if (objects.length === 0) throw new UsageError('the files contain no objects');
+  const named = namespaceOf(manifests, flags.namespace);
+  const stack = flags.name ?? named ?? 'default';
+  const connection = await cli.connect();
+  const current = await unlessMissing(connection.call(ControlService.getStack, { ref: stack }));
+  const namespace = named ?? (current?.spec?.namespace || 'default');
+  if (current?.spec !== undefined) requireApplied(current.spec, namespace);
+  const { revision = 0, lastGoodRevision = 0, status, deployment } = current?.stack ?? {};
+  const state = await readNamespace(connection, { stack, namespace, isDeployed: revision > 0 });
+  // A first deployment that failed has left nothing.
+  const isUndone = lastGoodRevision === 0 && status?.state === StackState.FAILED && deployment?.keepsFailed !== true;
+  const isFresh = revision === 0 || isUndone || flags.prune === true;
+  const before = isFresh ? { objects: {}, ignoresRoles: false } : appliedIn(stack, state.secrets);
+  const given = Object.fromEntries(objects.map(({ kind, name, value }) => [`${kind}/${name}`, value]));
+  const earlier = new Map(Object.entries(before.objects).filter(([title]) => !(title in given)));
+  const ignoresRoles = before.ignoresRoles || flags.ignoreRoles === true;
+  const texts = [...earlier.values()].map((value) => ({ file: earlierFile, text: JSON.stringify(value) }));
+  const options = { stack, namespace, existing: state.existing, ignoresRoles };
+  const converted = manifestStack(cli, [...manifests, ...texts], options, lastGoodRevision > 0);
+  // Objects of other files keep their rotated data and their number of replicas.
+  const spec = keepingData(
+    converted,
+    (type, { name, labels }) =>
+      earlier.has(`${type === 'secret' ? 'Secret' : 'ConfigMap'}/${labels[nameLabel]}`) &&
+      state[`${type}s`].some((one) => one.spec?.name === name),
+  );
+  const running = earlier.size === 0 ? [] : (await listServices(connection)).services;
+  const services = spec.services.map((one): ServiceSpec => {
+    const { mode } = running.find((other) => other.spec?.name === one.name)?.spec ?? {};
+    const isScaled = mode?.kind === 'replicated' && one.mode?.kind === 'replicated';
+    return isScaled && earlier.has(`${one.labels[kindLabel]}/${one.labels[nameLabel]}`) ? { ...one, mode } : one;
+  });
+  const record = recordOf(stack, { objects: { ...before.objects, ...given }, ignoresRoles });
+  return { connection, revision, spec: { ...spec, services, secrets: [...spec.secrets, record] } };
+}
+
+function requireApplied({ name, namespace: own, chart }: StackSpec, namespace: string): void {
+  if (chart === undefined && own === namespace) return;
+  const what =
+    chart !== undefined ? 'is the release of a chart' : own === '' ? 'was deployed from Compose files' : `is in namespace ${own}`;
+  throw new ClusterError('ALREADY_EXISTS', `stack ${name} ${what}: choose another stack with --name`);
+}

@@ -1,0 +1,69 @@
+/** Reads what Kubernetes manifests may refer to in the cluster. */
+import { ClusterError, mapBounded } from '#lib';
+import { ControlService, StackSecret } from '#proto';
+import type { SecretSpec } from '#proto';
+import type { ReleaseState } from '#spec/chart/kubernetes-release';
+import { appliedLabel, nameLabel, namespaceLabel } from '#spec/namespace';
+import { stackLabel } from '#spec/stack-label';
+import type { Connection } from '../connection.ts';
+import { listFiles, listVolumes } from '../lists.ts';
+import { unlessMissing } from './deployed-stack.ts';
+
+const namespacesVersion = 5;
+const callsMax = 8;
+
+export interface StackPlace {
+  readonly stack: string;
+  readonly namespace: string;
+  /** Whether the stack exists. */
+  readonly isDeployed: boolean;
+}
+
+/** Only a stack that does not exist may be missing: a chart would answer any other gap with new passwords. */
+async function readSecrets(
+  connection: Connection,
+  { stack: name, isDeployed }: StackPlace,
+): Promise<readonly StackSecret[]> {
+  const call = connection.call(ControlService.readStackSecrets, { name });
+  return (await (isDeployed ? call : unlessMissing(call)))?.secrets ?? [];
+}
+
+/** FAILED_PRECONDITION if the managers know nothing of namespaces. */
+export async function readNamespace(connection: Connection, place: StackPlace): Promise<ReleaseState> {
+  const { cluster } = await connection.call(ControlService.getCluster, {});
+  const version = cluster?.storeVersion ?? 0;
+  if (version < namespacesVersion)
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `Kubernetes manifests need cluster version ${namespacesVersion}, and the cluster has version ${version}: update tesserad on the managers`,
+    );
+  const { stack, namespace } = place;
+  /** Any deployer chooses the names in their stack, but the managers check the label of a namespace. */
+  const isOffered = ({ labels }: Pick<SecretSpec, 'labels'>): boolean =>
+    !(appliedLabel in labels) &&
+    (labels[stackLabel] === stack ||
+      (labels[namespaceLabel] ?? labels[stackLabel] ?? namespace) === namespace);
+  const [own, secrets, configs, volumes] = await Promise.all([
+    readSecrets(connection, place),
+    listFiles(connection, 'secret'),
+    listFiles(connection, 'config'),
+    listVolumes(connection),
+  ]);
+  const read: StackSecret[] = [];
+  const offered = configs.filter(({ spec }) => spec !== undefined && isOffered(spec));
+  // Those that were made by hand have a key in their name.
+  const usable = offered.filter(({ spec }) => spec?.labels[nameLabel] ?? spec?.name.includes('.'));
+  await mapBounded(usable, callsMax, async ({ id }) => {
+    const { config } = await connection.call(ControlService.getConfig, { ref: id });
+    read.push(StackSecret.create({ spec: config?.spec, data: config?.data ?? new Uint8Array(0) }));
+  });
+  return {
+    secrets: own,
+    configs: read.filter(({ spec }) => spec?.labels[stackLabel] === stack),
+    existing: {
+      secrets: secrets.flatMap(({ spec }) => spec ?? []).filter(isOffered),
+      configs: read.flatMap(({ spec, data }) => (spec === undefined ? [] : { ...spec, data })),
+      volumes: volumes.flatMap(({ spec, isRemoving }) => (isRemoving ? [] : (spec ?? []))).filter(isOffered),
+    },
+  };
+}

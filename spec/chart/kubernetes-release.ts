@@ -1,0 +1,168 @@
+/** Builds a release's stack spec from a chart that renders Kubernetes manifests. */
+import type { StackSecret, StackSpec } from '#proto';
+import type { Existing } from '../kubernetes/context.ts';
+import { convertManifests } from '../kubernetes/index.ts';
+import type { ConvertedManifests, ManifestOptions } from '../kubernetes/index.ts';
+import { keepingData, withPolicies } from '../kubernetes/policies.ts';
+import { chartSwitch } from '../kubernetes/switches.ts';
+import { keyLabel, nameLabel, typeLabel } from '../namespace.ts';
+import { stackLabel } from '../stack-label.ts';
+import type { ChartEnvironment, Lookup } from './chart-functions-io.ts';
+import { withHooks } from './release-hooks.ts';
+import type { RenderedChart } from './render-chart.ts';
+import type { Release } from './template-data.ts';
+
+/** What the cluster has for a release. */
+export interface ReleaseState {
+  /** Its own, with their data. An earlier installation may have left them. */
+  readonly secrets: readonly StackSecret[];
+  readonly configs: readonly StackSecret[];
+  readonly existing: Existing;
+}
+
+export interface KubernetesOptions extends ChartEnvironment {
+  readonly ignoresRoles?: boolean;
+  readonly skipsHooks?: boolean;
+  readonly awaitsHealth?: boolean;
+  readonly warn: (text: string) => void;
+}
+
+const decoded = (data: Uint8Array): string => new TextDecoder().decode(data);
+
+/** An empty value is stored as a template that gives nothing. */
+const dataOf = ({ spec, data }: StackSecret): Uint8Array =>
+  spec?.templateDriver === '' ? data : new Uint8Array(0);
+
+/** Finds the release's own Secrets and ConfigMaps, and nothing else. */
+export function lookupIn({ secrets, configs }: ReleaseState, release: Release): Lookup {
+  const { name: releaseName, namespace = 'default' } = release;
+  return ({ apiVersion, kind, namespace: asked, name }) => {
+    const isSecret = kind === 'Secret';
+    if (apiVersion !== 'v1' || !(isSecret || kind === 'ConfigMap')) return undefined;
+    if (asked !== '' && asked !== namespace) return undefined;
+    const files = (isSecret ? secrets : configs).filter(({ spec }) => spec?.labels[keyLabel]);
+    const objects = [...Map.groupBy(files, ({ spec }) => spec?.labels[nameLabel] ?? '')].map(
+      ([own, keys]) => ({
+        apiVersion,
+        kind,
+        metadata: {
+          name: own,
+          namespace,
+          labels: { 'app.kubernetes.io/managed-by': 'Helm' },
+          annotations: {
+            'meta.helm.sh/release-name': releaseName,
+            'meta.helm.sh/release-namespace': namespace,
+          },
+        },
+        ...(isSecret && { type: keys[0]?.spec?.labels[typeLabel] ?? 'Opaque' }),
+        data: Object.fromEntries(
+          keys.map((key) => [
+            key.spec?.labels[keyLabel] ?? '',
+            isSecret ? dataOf(key).toBase64() : decoded(dataOf(key)),
+          ]),
+        ),
+      }),
+    );
+    return name === '' ? { items: objects } : objects.find(({ metadata }) => metadata.name === name);
+  };
+}
+
+export function convertChart(
+  { documents, crds, folders }: RenderedChart,
+  options: Omit<ManifestOptions, 'switchOf'>,
+): ConvertedManifests {
+  const switchOf = (file: string): string | undefined => {
+    const [source] = folders.flatMap(({ path, files }) =>
+      file.startsWith(`${path}/`) ? (files.get(file.slice(path.length + 1)) ?? []) : [],
+    );
+    return source && chartSwitch(file, decoded(source));
+  };
+  const manifests = [...crds, ...documents].map(({ path, text }) => ({ file: path, text }));
+  return convertManifests(manifests, { ...options, switchOf });
+}
+
+const filesOf = ({ secrets, configs }: Pick<StackSpec, 'secrets' | 'configs'>): ReadonlyMap<string, StackSecret> =>
+  new Map([
+    ...secrets.map((one) => [`secret ${one.spec?.name}`, one] as const),
+    ...configs.map((one) => [`config ${one.spec?.name}`, one] as const),
+  ]);
+
+const differ = (a: StackSecret, b: StackSecret | undefined): boolean =>
+  b !== undefined && a.data.toBase64() !== b.data.toBase64();
+
+const settingsOf = ({ services }: StackSpec): string =>
+  JSON.stringify(
+    services
+      .flatMap(({ task }) => [...(task?.initContainers ?? []), ...(task?.containers ?? [])])
+      .map(({ env, command, args }) => [env, command, args]),
+  );
+
+/**
+ * Some charts make up a new password whenever they are rendered, which a second rendering reveals. The stored ones stay
+ * if that cannot contradict anything else: all random values are words by themselves, and none is in a container's
+ * settings. Returns the files that keep their data, as in `secret NAME`.
+ */
+function generatedFiles(
+  spec: StackSpec,
+  state: ReleaseState,
+  settled: ReadonlySet<string>,
+  again: () => StackSpec,
+  warn: (text: string) => void,
+): readonly string[] {
+  const stored = filesOf(state);
+  const files = [...filesOf(spec)].filter(([key]) => !settled.has(key));
+  const changed = files.filter(([key, one]) => key.startsWith('secret') && differ(one, stored.get(key)));
+  if (changed.length === 0) return [];
+  const second = again();
+  const others = filesOf(second);
+  const random = files.filter(([key, one]) => differ(one, others.get(key)));
+  const isWord = random.every(([key, { data }]) => stored.has(key) && /^[\w+/=-]+\n?$/.test(decoded(data)));
+  if (isWord && settingsOf(spec) === settingsOf(second)) return random.map(([key]) => key);
+  const lost = changed.filter((one) => random.includes(one)).map(([, one]) => one.spec?.labels ?? {});
+  for (const [name, keys] of Map.groupBy(lost, (labels) => labels[nameLabel]))
+    warn(
+      `Secret ${name}: the chart generates a new ${keys.map((labels) => labels[keyLabel]).join(', ')} each time: if stored data depends on it, roll back, and set it in the values`,
+    );
+  return [];
+}
+
+/** `state` is undefined without a cluster. `render` renders the chart again. */
+export function kubernetesStack(
+  rendered: RenderedChart,
+  release: Release,
+  state: ReleaseState | undefined,
+  render: () => RenderedChart,
+  { ignoresRoles = false, skipsHooks = false, awaitsHealth = false, warn }: KubernetesOptions,
+): StackSpec {
+  const { name: stack, namespace = 'default', isUpgrade } = release;
+  const options = { stack, namespace, existing: state?.existing, ignoresRoles, rolesFlag: ROLESFLAG };
+  const converted = convertChart(rendered, { ...options, warn });
+  for (const text of converted.warnings) warn(text);
+  const hooks = skipsHooks ? [] : converted.hooks;
+  const action = isUpgrade ? 'upgrade' : 'install';
+  const spec = withPolicies(withHooks(converted.spec, hooks, { action, awaitsHealth, warn }), converted, true);
+  if (state === undefined) return spec;
+  const stored = filesOf(state);
+  const once = new Set(converted.installedOnce.map(({ type, name }) => `${type} ${name}`).filter((key) => stored.has(key)));
+  const again = (): StackSpec => convertChart(render(), options).spec;
+  const kept = new Set([...once, ...generatedFiles(converted.spec, state, once, again, warn)]);
+  const volumes = state.existing.volumes.filter(({ labels }) => labels[stackLabel] === stack);
+  if (!isUpgrade && volumes.length > 0) warn(leftVolumesNote(stack, volumes, state, spec));
+  return keepingData(spec, (type, { name }) => kept.has(`${type} ${name}`));
+}
+
+function leftVolumesNote(
+  stack: string,
+  volumes: Existing['volumes'],
+  state: ReleaseState,
+  spec: StackSpec,
+): string {
+  const names = volumes.slice(0, 5).map(({ name }) => name).join(', ');
+  const passwords =
+    spec.secrets.length === 0
+      ? ''
+      : state.secrets.length > 0
+        ? ', and with its generated passwords'
+        : ', but its secrets are gone, so new passwords will not fit the data';
+  return `release ${stack} starts with the volumes of an earlier installation (${names})${passwords}: to start empty, first run 'tsctl chart uninstall ${stack}' with its volumes`;
+}
