@@ -34,6 +34,8 @@ interface Applied {
 
 const earlierFile = '(applied earlier)';
 
+const titleOf = ({ labels }: ServiceSpec): string => `${labels[kindLabel]}/${labels[nameLabel]}`;
+
 function recordOf(stack: string, { objects, ignoresRoles }: Applied): StackSecret {
   const sorted = Object.entries(objects).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const data = gzipSync(JSON.stringify({ objects: Object.fromEntries(sorted), ignoresRoles }));
@@ -101,7 +103,11 @@ export async function appliedStack(
   const isFresh = revision === 0 || isUndone || flags.prune === true;
   const before = isFresh ? { objects: {}, ignoresRoles: false } : appliedIn(stack, state.secrets);
   const given = Object.fromEntries(objects.map(({ kind, name, value }) => [`${kind}/${name}`, value]));
-  const earlier = new Map(Object.entries(before.objects).filter(([title]) => !(title in given)));
+  const { services: all } = await listServices(connection);
+  const running = new Map(all.flatMap(({ spec: one, isRemoving }) => (one && !isRemoving ? [[one.name, one]] : [])));
+  // Workloads that were removed since, by hand or after their time to live, do not come back.
+  const gone = current?.spec?.services.filter(({ name }) => !running.has(name)).map(titleOf) ?? [];
+  const earlier = new Map(Object.entries(before.objects).filter(([title]) => !(title in given) && !gone.includes(title)));
   const ignoresRoles = before.ignoresRoles || flags.ignoreRoles === true;
   const texts = [...earlier.values()].map((value) => ({ file: earlierFile, text: JSON.stringify(value) }));
   const options = { stack, namespace, existing: state.existing, ignoresRoles };
@@ -113,13 +119,12 @@ export async function appliedStack(
       earlier.has(`${type === 'secret' ? 'Secret' : 'ConfigMap'}/${labels[nameLabel]}`) &&
       state[`${type}s`].some((one) => one.spec?.name === name),
   );
-  const running = earlier.size === 0 ? [] : (await listServices(connection)).services;
   const services = spec.services.map((one): ServiceSpec => {
-    const { mode } = running.find((other) => other.spec?.name === one.name)?.spec ?? {};
+    const { mode } = running.get(one.name) ?? {};
     const isScaled = mode?.kind === 'replicated' && one.mode?.kind === 'replicated';
-    return isScaled && earlier.has(`${one.labels[kindLabel]}/${one.labels[nameLabel]}`) ? { ...one, mode } : one;
+    return isScaled && earlier.has(titleOf(one)) ? { ...one, mode } : one;
   });
-  const record = recordOf(stack, { objects: { ...before.objects, ...given }, ignoresRoles });
+  const record = recordOf(stack, { objects: { ...Object.fromEntries(earlier), ...given }, ignoresRoles });
   return { connection, revision, spec: { ...spec, services, secrets: [...spec.secrets, record] } };
 }
 

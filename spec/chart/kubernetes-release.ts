@@ -6,6 +6,7 @@ import type { ConvertedManifests, ManifestOptions } from '../kubernetes/index.ts
 import { keepingData, withPolicies } from '../kubernetes/policies.ts';
 import { chartSwitch } from '../kubernetes/switches.ts';
 import { keyLabel, nameLabel, typeLabel } from '../namespace.ts';
+import { plainName } from '../service/settings/setting.ts';
 import { stackLabel } from '../stack-label.ts';
 import type { ChartEnvironment, Lookup } from './chart-functions-io.ts';
 import { withHooks } from './release-hooks.ts';
@@ -132,10 +133,10 @@ export function kubernetesStack(
   release: Release,
   state: ReleaseState | undefined,
   render: () => RenderedChart,
-  { ignoresRoles = false, skipsHooks = false, awaitsHealth = false, warn }: KubernetesOptions,
+  { ignoresRoles = false, skipsHooks = false, awaitsHealth = false, nameOf = plainName, warn }: KubernetesOptions,
 ): StackSpec {
   const { name: stack, namespace = 'default', isUpgrade } = release;
-  const options = { stack, namespace, existing: state?.existing, ignoresRoles, rolesFlag: ROLESFLAG };
+  const options = { stack, namespace, existing: state?.existing, ignoresRoles, rolesFlag: nameOf('ignore-roles') };
   const converted = convertChart(rendered, { ...options, warn });
   for (const text of converted.warnings) warn(text);
   const hooks = skipsHooks ? [] : converted.hooks;
@@ -147,7 +148,7 @@ export function kubernetesStack(
   const again = (): StackSpec => convertChart(render(), options).spec;
   const kept = new Set([...once, ...generatedFiles(converted.spec, state, once, again, warn)]);
   const volumes = state.existing.volumes.filter(({ labels }) => labels[stackLabel] === stack);
-  if (!isUpgrade && volumes.length > 0) warn(leftVolumesNote(stack, volumes, state, spec));
+  if (!isUpgrade && volumes.length > 0) warn(`${leftVolumesNote(stack, volumes, state, spec)}: to start empty, uninstall it with ${nameOf('volumes')} and install it again`);
   return keepingData(spec, (type, { name }) => kept.has(`${type} ${name}`));
 }
 
@@ -164,5 +165,5 @@ function leftVolumesNote(
       : state.secrets.length > 0
         ? ', and with its generated passwords'
         : ', but its secrets are gone, so new passwords will not fit the data';
-  return `release ${stack} starts with the volumes of an earlier installation (${names})${passwords}: to start empty, first run 'tsctl chart uninstall ${stack}' with its volumes`;
+  return `release ${stack} starts with the volumes of an earlier installation (${names})${passwords}`;
 }

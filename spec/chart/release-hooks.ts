@@ -52,7 +52,7 @@ export function withHooks(
         ...service,
         labels: { ...service.labels, [hookLabel]: events.join(',') },
         // Others wait for it, so it must not disappear.
-        job: service.job && { ...service.job, TTLFIELD: undefined },
+        job: service.job && { ...service.job, ttlMs: undefined },
       }));
   const before = inSequence(jobsOf(`pre-${action}`));
   const last = before.slice(-1);
