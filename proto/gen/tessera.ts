@@ -33475,6 +33475,7 @@ export interface StackSpec {
   readonly configs: readonly StackConfig[];
   readonly chart?: ChartRelease | undefined;
   readonly tests: readonly ServiceSpec[];
+  readonly namespace: string;
 }
 export const StackSpec: MessageCodec<StackSpec> = {
   typeName: 'tessera.v1.StackSpec',
@@ -33488,9 +33489,10 @@ export const StackSpec: MessageCodec<StackSpec> = {
     { name: 'configs', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackConfig as MessageCodec<never> },
     { name: 'chart', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => ChartRelease as MessageCodec<never> },
     { name: 'tests', number: 9, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceSpec as MessageCodec<never> },
+    { name: 'namespace', number: 310, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', labels: {}, services: [], networks: [], volumes: [], secrets: [], configs: [], tests: [], ...init };
+    return { name: '', labels: {}, services: [], networks: [], volumes: [], secrets: [], configs: [], tests: [], namespace: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -33507,6 +33509,7 @@ export const StackSpec: MessageCodec<StackSpec> = {
     for (const v of m.configs) StackConfig.write(v, w.uint32(58).fork()).ldelim();
     if (m.chart !== undefined) ChartRelease.write(m.chart, w.uint32(66).fork()).ldelim();
     for (const v of m.tests) ServiceSpec.write(v, w.uint32(74).fork()).ldelim();
+    if (m.namespace !== '') w.uint32(2482).string(m.namespace);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -33545,6 +33548,9 @@ export const StackSpec: MessageCodec<StackSpec> = {
           break;
         case 9:
           m.tests.push(ServiceSpec.read(r, r.uint32() + r.pos));
+          break;
+        case 310:
+          m.namespace = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -34903,6 +34909,86 @@ export const StartStackResponse: MessageCodec<StartStackResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return StartStackResponse.read(r, r.len);
+  },
+};
+
+export interface ReadStackSecretsRequest {
+  readonly name: string;
+}
+export const ReadStackSecretsRequest: MessageCodec<ReadStackSecretsRequest> = {
+  typeName: 'tessera.v1.ReadStackSecretsRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ReadStackSecretsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ReadStackSecretsRequest.create() as Mutable<ReadStackSecretsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ReadStackSecretsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ReadStackSecretsRequest.read(r, r.len);
+  },
+};
+
+export interface ReadStackSecretsResponse {
+  readonly secrets: readonly StackSecret[];
+}
+export const ReadStackSecretsResponse: MessageCodec<ReadStackSecretsResponse> = {
+  typeName: 'tessera.v1.ReadStackSecretsResponse',
+  fields: [
+    { name: 'secrets', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackSecret as MessageCodec<never> },
+  ],
+  create(init) {
+    return { secrets: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.secrets) StackSecret.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ReadStackSecretsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ReadStackSecretsResponse.create() as Mutable<ReadStackSecretsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.secrets.push(StackSecret.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ReadStackSecretsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ReadStackSecretsResponse.read(r, r.len);
   },
 };
 
@@ -36993,6 +37079,7 @@ export const ControlService = {
   listStacks: method('/tessera.v1.Control/ListStacks', false, false, ListStacksRequest, ListStacksResponse),
   getStack: method('/tessera.v1.Control/GetStack', false, false, GetStackRequest, GetStackResponse),
   listStackRevisions: method('/tessera.v1.Control/ListStackRevisions', false, false, ListStackRevisionsRequest, ListStackRevisionsResponse),
+  readStackSecrets: method('/tessera.v1.Control/ReadStackSecrets', false, false, ReadStackSecretsRequest, ReadStackSecretsResponse),
   removeStack: method('/tessera.v1.Control/RemoveStack', false, false, RemoveStackRequest, RemoveStackResponse),
   createNetwork: method('/tessera.v1.Control/CreateNetwork', false, false, CreateNetworkRequest, CreateNetworkResponse),
   listNetworks: method('/tessera.v1.Control/ListNetworks', false, false, ListNetworksRequest, ListNetworksResponse),
