@@ -449,7 +449,11 @@ const importCommands: readonly LeafCommand[] = [
 /** The sections of `tsctl --help`. */
 export const commandSections: Readonly<Record<string, readonly CommandNode[]>> = {
   'Common Commands:': [
-    leaf('apply', 'Apply Kubernetes manifests or a saved plan', () => import('./commands/apply.ts')),
+    leaf(
+      'apply',
+      'Apply Kubernetes manifests or a saved plan',
+      () => import('./commands/apply.ts'),
+    ),
     leaf(
       'cp',
       'Copy files between a task and the local filesystem',

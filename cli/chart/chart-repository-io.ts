@@ -16,7 +16,9 @@ const indexBytesMax = 256 << 20;
 const text = v.nullish(v.string(), '');
 const knownSchema = v.object({
   repositories: v.nullish(
-    v.array(v.object({ name: v.string(), url: v.string(), username: text, password: text, caFile: text })),
+    v.array(
+      v.object({ name: v.string(), url: v.string(), username: text, password: text, caFile: text }),
+    ),
     [],
   ),
 });
@@ -24,13 +26,18 @@ const knownSchema = v.object({
 type KnownRepository = v.InferOutput<typeof knownSchema>['repositories'][number];
 
 function helmFile(env: RegistryAccess['env']): string {
-  const home = join(env['HOME'] ?? '/', process.platform === 'darwin' ? 'Library/Preferences' : '.config');
+  const home = join(
+    env['HOME'] ?? '/',
+    process.platform === 'darwin' ? 'Library/Preferences' : '.config',
+  );
   const folder = env['HELM_CONFIG_HOME'] || join(env['XDG_CONFIG_HOME'] || home, 'helm');
   return env['HELM_REPOSITORY_CONFIG'] || join(folder, 'repositories.yaml');
 }
 
 /** Those that `helm repo add` has recorded. */
-export async function knownRepositories(env: RegistryAccess['env']): Promise<readonly KnownRepository[]> {
+export async function knownRepositories(
+  env: RegistryAccess['env'],
+): Promise<readonly KnownRepository[]> {
   const path = helmFile(env);
   try {
     return v.parse(knownSchema, readChartYaml(path, await readTextFile(path))).repositories;
@@ -46,7 +53,9 @@ function webAddress(address: string): URL {
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new UsageError('the address of a chart repository must begin with https:// or http://');
   if (url.username !== '' || url.password !== '')
-    throw new UsageError(`${url.host}: use --username and --password-stdin, not a login in the address`);
+    throw new UsageError(
+      `${url.host}: use --username and --password-stdin, not a login in the address`,
+    );
   return url;
 }
 
@@ -61,12 +70,18 @@ async function download(
   access: RegistryAccess,
   login: Login | undefined,
 ): Promise<Uint8Array> {
-  const server = new RegistryConnection(home.host, { ...access, isPlainHttp: home.protocol === 'http:' });
+  const server = new RegistryConnection(home.host, {
+    ...access,
+    isPlainHttp: home.protocol === 'http:',
+  });
   const { status, body } = await server.download(url, bytesMax, login);
   if (status === 200) return body;
   if (status === 404) throw new ClusterError('NOT_FOUND', `${shown(url)}: not found`);
   if (status !== 401 && status !== 403)
-    throw new ClusterError('REGISTRY_UNAVAILABLE', `${shown(url)}: the server responded with ${status}`);
+    throw new ClusterError(
+      'REGISTRY_UNAVAILABLE',
+      `${shown(url)}: the server responded with ${status}`,
+    );
   const remedy = login === undefined ? 'use --username and --password-stdin' : 'check the login';
   throw new ClusterError('REGISTRY_UNAUTHORIZED', `${shown(url)}: access denied: ${remedy}`);
 }
@@ -101,14 +116,22 @@ export async function pullFromRepository(
     ({ url }) => url.replace(/\/$/, '') === repository.replace(/\/$/, ''),
   );
   const login = given ?? (known?.username ? known : undefined);
-  const access = known?.caFile && flags.ca === undefined ? { ...flags, ca: await readTextFile(known.caFile) } : flags;
+  const access =
+    known?.caFile && flags.ca === undefined
+      ? { ...flags, ca: await readTextFile(known.caFile) }
+      : flags;
   const at = (path: string): URL | null => {
     const url = URL.parse(path, `${shown(home)}/`);
     if (url?.origin === home.origin && url.search === '') url.search = home.search;
     return url;
   };
   const index = await download(home, at('index.yaml') ?? home, indexBytesMax, access, login);
-  const { version, urls, digest } = findInIndex(shown(home), new TextDecoder().decode(index), name, constraint);
+  const { version, urls, digest } = findInIndex(
+    shown(home),
+    new TextDecoder().decode(index),
+    name,
+    constraint,
+  );
   const title = `${shown(home)}/${name}:${version}`;
   const [address = ''] = urls;
   const url = at(address);

@@ -35,12 +35,18 @@ export function addReleaseFlags(command: Command): void {
   addValueFlags(command);
   addSourceFlags(command);
   command
-    .option('-n, --namespace <name>', "namespace of a Kubernetes chart (default: the release's, or 'default')")
+    .option(
+      '-n, --namespace <name>',
+      "namespace of a Kubernetes chart (default: the release's, or 'default')",
+    )
     .option('--create-namespace', 'has no effect: namespaces are created as needed')
     .option('--ignore-roles', ignoreRolesHelp)
     .option('--no-hooks', "do not run the chart's hooks")
     .option('--atomic', 'if a service fails, roll back to the previous version (default true)')
-    .option('--wait', 'wait until all services are healthy (default true); if given, also before post-install and post-upgrade hooks')
+    .option(
+      '--wait',
+      'wait until all services are healthy (default true); if given, also before post-install and post-upgrade hooks',
+    )
     .option('-d, --detach', 'exit immediately instead of waiting')
     .option('-q, --quiet', 'suppress progress output')
     .option(

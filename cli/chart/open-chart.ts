@@ -28,11 +28,7 @@ export const isInRepository = (reference: string): boolean =>
 /** Maximum length of a dependency chain. */
 const depthMax = 10;
 
-export async function openChart(
-  source: ChartSource,
-  pull: Pull,
-  depth = 0,
-): Promise<Chart> {
+export async function openChart(source: ChartSource, pull: Pull, depth = 0): Promise<Chart> {
   const { reference } = source;
   if (depth > depthMax)
     throw new ClusterError('INVALID_ARGUMENT', `${reference}: dependencies nested too deeply`);
@@ -87,7 +83,8 @@ function locationOf(
   if (source.startsWith('file://'))
     return { reference: resolve(folder ?? '', source.slice('file://'.length)) };
   if (/^https?:\/\//.test(source)) return { reference: name, repository: source };
-  if (/^(?:@|alias:)/.test(source)) return { reference: `${source.replace(/^(?:@|alias:)/, '')}/${name}` };
+  if (/^(?:@|alias:)/.test(source))
+    return { reference: `${source.replace(/^(?:@|alias:)/, '')}/${name}` };
   throw new ClusterError(
     'FAILED_PRECONDITION',
     `chart ${parent} depends on ${name}, which is missing in its charts/ directory: add it there, or use a repository with file://, oci:// or https://`,

@@ -22,7 +22,8 @@ export interface SourceFlags {
   readonly plainHttp?: boolean;
 }
 
-export const chartArgument = 'chart directory, archive, oci://REGISTRY/PATH/NAME, a name in --repo, or REPO/NAME after helm repo add';
+export const chartArgument =
+  'chart directory, archive, oci://REGISTRY/PATH/NAME, a name in --repo, or REPO/NAME after helm repo add';
 
 export function addRegistryFlags(command: Command): void {
   command
@@ -54,7 +55,10 @@ export async function registryAccess(cli: Cli, flags: SourceFlags): Promise<Regi
   };
 }
 
-async function loginOf(cli: Cli, { username, passwordStdin }: SourceFlags): Promise<Login | undefined> {
+async function loginOf(
+  cli: Cli,
+  { username, passwordStdin }: SourceFlags,
+): Promise<Login | undefined> {
   if ((username === undefined) === (passwordStdin === true))
     throw new UsageError('use --username together with --password-stdin');
   if (username === undefined) return undefined;
@@ -71,16 +75,25 @@ export async function pullSource(
   // The login is for the chart that the user has named.
   const login = isDependency ? undefined : await loginOf(cli, flags);
   const from = (address: string, name: string): Promise<PulledChart> =>
-    pullFromRepository({ repository: address, name, constraint: version, login }, access, warner(cli));
-  if (repository !== undefined && !repository.startsWith('oci://')) return await from(repository, reference);
+    pullFromRepository(
+      { repository: address, name, constraint: version, login },
+      access,
+      warner(cli),
+    );
+  if (repository !== undefined && !repository.startsWith('oci://'))
+    return await from(repository, reference);
   if (repository !== undefined || reference.startsWith('oci://')) {
-    if (login !== undefined) throw new UsageError("--username is not for registries: use 'docker login'");
+    if (login !== undefined)
+      throw new UsageError("--username is not for registries: use 'docker login'");
     const prefix = repository?.replace(/\/?$/, '/') ?? '';
     return await pullChart(`${prefix}${reference}`, version, access);
   }
   if (/^https?:\/\//.test(reference)) return await downloadChart(reference, access, login);
   if (!isInRepository(reference))
-    throw new ClusterError('INVALID_ARGUMENT', `${reference}: a chart must be a directory, an archive, oci://REGISTRY/PATH/NAME, or a name with --repo URL`);
+    throw new ClusterError(
+      'INVALID_ARGUMENT',
+      `${reference}: a chart must be a directory, an archive, oci://REGISTRY/PATH/NAME, or a name with --repo URL`,
+    );
   const [alias = '', name = ''] = reference.split('/');
   const known = (await knownRepositories(cli.env)).find((one) => one.name === alias);
   if (known !== undefined) return await from(known.url, name);

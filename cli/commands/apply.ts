@@ -27,7 +27,18 @@ interface Options extends WaitFlags, ManifestFlags, PlanFlags {
   readonly quiet?: boolean;
 }
 
-const manifestFlags = ['recursive', 'namespace', 'name', 'prune', 'ignoreRoles', 'withRegistryAuth', 'keepFailed', 'dryRun', 'planOut', 'format'] as const;
+const manifestFlags = [
+  'recursive',
+  'namespace',
+  'name',
+  'prune',
+  'ignoreRoles',
+  'withRegistryAuth',
+  'keepFailed',
+  'dryRun',
+  'planOut',
+  'format',
+] as const;
 
 /** The maximum message size, base64-encoded. */
 const fileBytesMax = 8 << 20;
@@ -81,7 +92,12 @@ async function applyManifests(cli: Cli, options: Options): Promise<void> {
   const manifests = await readManifestFiles(filename, recursive, cli.signal);
   const { connection, revision, spec: whole } = await appliedStack(cli, manifests, options);
   const spec = options.withRegistryAuth === true ? withLogins(cli, whole) : whole;
-  const settings = { revision, isPruning: true, keepsFailed: options.keepFailed === true, timeoutMs };
+  const settings = {
+    revision,
+    isPruning: true,
+    keepsFailed: options.keepFailed === true,
+    timeoutMs,
+  };
   const output = { isDetached: options.detach === true, isQuiet: options.quiet === true };
   if (isPlanWanted(options)) await planDeployment(cli, connection, { ...settings, spec }, options);
   else await deployStack(cli, connection, spec, { ...settings, ...output });
@@ -94,7 +110,8 @@ async function applyPlan(cli: Cli, path: string, options: Options): Promise<void
       `--${other.replace(/[A-Z]/g, '-$&').toLowerCase()} is for manifests, which are given with -f`,
     );
   const text = await readPlan(cli, path);
-  if (looksLikeManifest(text)) throw new UsageError(`${path} is a manifest: use 'tsctl apply -f ${path}'`);
+  if (looksLikeManifest(text))
+    throw new UsageError(`${path} is a manifest: use 'tsctl apply -f ${path}'`);
   const sealed = parsePlanFile(path, text);
   const connection = await cli.connect();
   const limits = { deadlineMs, signal: cli.signal };

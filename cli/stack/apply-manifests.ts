@@ -42,8 +42,13 @@ function recordOf(stack: string, { objects, ignoresRoles }: Applied): StackSecre
   // The byte that names the operating system.
   data[9] = 0xff;
   if (data.length > limits.secretBytesMax)
-    throw new UsageError(`the manifests of stack ${stack} are too large: put some into another stack with --name`);
-  const spec = SecretSpec.create({ name: `${stack.slice(0, 54)}_manifests`, labels: { [appliedLabel]: 'true' } });
+    throw new UsageError(
+      `the manifests of stack ${stack} are too large: put some into another stack with --name`,
+    );
+  const spec = SecretSpec.create({
+    name: `${stack.slice(0, 54)}_manifests`,
+    labels: { [appliedLabel]: 'true' },
+  });
   return StackSecret.create({ spec, data });
 }
 
@@ -62,7 +67,10 @@ function appliedIn(stack: string, secrets: readonly StackSecret[]): Applied {
 }
 
 /** The namespace of the flag, or else the one that the objects name. */
-export const namespaceOf = (manifests: readonly Manifest[], given: string | undefined): string | undefined =>
+export const namespaceOf = (
+  manifests: readonly Manifest[],
+  given: string | undefined,
+): string | undefined =>
   given ?? splitManifests(manifests).find(({ namespace }) => namespace !== '')?.namespace;
 
 /** Prints the warnings. Hooks run as for a chart. */
@@ -87,7 +95,11 @@ export async function appliedStack(
   cli: Cli,
   manifests: readonly Manifest[],
   flags: ManifestFlags,
-): Promise<{ readonly connection: Connection; readonly spec: StackSpec; readonly revision: number }> {
+): Promise<{
+  readonly connection: Connection;
+  readonly spec: StackSpec;
+  readonly revision: number;
+}> {
   const objects = splitManifests(manifests);
   if (objects.length === 0) throw new UsageError('the files contain no objects');
   const named = namespaceOf(manifests, flags.namespace);
@@ -99,17 +111,29 @@ export async function appliedStack(
   const { revision = 0, lastGoodRevision = 0, status, deployment } = current?.stack ?? {};
   const state = await readNamespace(connection, { stack, namespace, isDeployed: revision > 0 });
   // A first deployment that failed has left nothing.
-  const isUndone = lastGoodRevision === 0 && status?.state === StackState.FAILED && deployment?.keepsFailed !== true;
+  const isUndone =
+    lastGoodRevision === 0 &&
+    status?.state === StackState.FAILED &&
+    deployment?.keepsFailed !== true;
   const isFresh = revision === 0 || isUndone || flags.prune === true;
   const before = isFresh ? { objects: {}, ignoresRoles: false } : appliedIn(stack, state.secrets);
-  const given = Object.fromEntries(objects.map(({ kind, name, value }) => [`${kind}/${name}`, value]));
+  const given = Object.fromEntries(
+    objects.map(({ kind, name, value }) => [`${kind}/${name}`, value]),
+  );
   const { services: all } = await listServices(connection);
-  const running = new Map(all.flatMap(({ spec: one, isRemoving }) => (one && !isRemoving ? [[one.name, one]] : [])));
+  const running = new Map(
+    all.flatMap(({ spec: one, isRemoving }) => (one && !isRemoving ? [[one.name, one]] : [])),
+  );
   // Workloads that were removed since, by hand or after their time to live, do not come back.
   const gone = current?.spec?.services.filter(({ name }) => !running.has(name)).map(titleOf) ?? [];
-  const earlier = new Map(Object.entries(before.objects).filter(([title]) => !(title in given) && !gone.includes(title)));
+  const earlier = new Map(
+    Object.entries(before.objects).filter(([title]) => !(title in given) && !gone.includes(title)),
+  );
   const ignoresRoles = before.ignoresRoles || flags.ignoreRoles === true;
-  const texts = [...earlier.values()].map((value) => ({ file: earlierFile, text: JSON.stringify(value) }));
+  const texts = [...earlier.values()].map((value) => ({
+    file: earlierFile,
+    text: JSON.stringify(value),
+  }));
   const options = { stack, namespace, existing: state.existing, ignoresRoles };
   const converted = manifestStack(cli, [...manifests, ...texts], options, lastGoodRevision > 0);
   // Objects of other files keep their rotated data and their number of replicas.
@@ -124,13 +148,23 @@ export async function appliedStack(
     const isScaled = mode?.kind === 'replicated' && one.mode?.kind === 'replicated';
     return isScaled && earlier.has(titleOf(one)) ? { ...one, mode } : one;
   });
-  const record = recordOf(stack, { objects: { ...Object.fromEntries(earlier), ...given }, ignoresRoles });
+  const record = recordOf(stack, {
+    objects: { ...Object.fromEntries(earlier), ...given },
+    ignoresRoles,
+  });
   return { connection, revision, spec: { ...spec, services, secrets: [...spec.secrets, record] } };
 }
 
 function requireApplied({ name, namespace: own, chart }: StackSpec, namespace: string): void {
   if (chart === undefined && own === namespace) return;
   const what =
-    chart !== undefined ? 'is the release of a chart' : own === '' ? 'was deployed from Compose files' : `is in namespace ${own}`;
-  throw new ClusterError('ALREADY_EXISTS', `stack ${name} ${what}: choose another stack with --name`);
+    chart !== undefined
+      ? 'is the release of a chart'
+      : own === ''
+        ? 'was deployed from Compose files'
+        : `is in namespace ${own}`;
+  throw new ClusterError(
+    'ALREADY_EXISTS',
+    `stack ${name} ${what}: choose another stack with --name`,
+  );
 }

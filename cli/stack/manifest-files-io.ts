@@ -16,7 +16,8 @@ export const looksLikeManifest = (text: string): boolean =>
 async function filesIn(path: string, isRecursive: boolean): Promise<readonly string[] | undefined> {
   const options = { withFileTypes: true, recursive: isRecursive } as const;
   const entries = await readdir(path, options).catch((error: unknown) => {
-    if (['ENOTDIR', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    if (['ENOTDIR', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? ''))
+      return undefined;
     throw error;
   });
   const files = entries
@@ -42,7 +43,9 @@ export async function readManifestFiles(
         const text = await readTextFile(path, { bytesMax, signal });
         length += text.length;
         if (length > bytesMax || manifests.length >= filesMax)
-          throw new UsageError(`manifests are limited to ${filesMax} files and ${bytesMax >> 20} MiB`);
+          throw new UsageError(
+            `manifests are limited to ${filesMax} files and ${bytesMax >> 20} MiB`,
+          );
         manifests.push({ file: path === '-' ? 'standard input' : path, text });
       }
     }

@@ -3,7 +3,12 @@ import type { Command } from 'commander';
 import type { StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import { readProject } from '#spec/compose/index';
-import type { ComposeProject, ComposeService, ProjectFiles, ReadProject } from '#spec/compose/index';
+import type {
+  ComposeProject,
+  ComposeService,
+  ProjectFiles,
+  ReadProject,
+} from '#spec/compose/index';
 import { projectFiles } from './project-files-io.ts';
 import { collect, flagOf } from '../flags/shared-flags.ts';
 import type { SupportReport } from '#spec/compose/check-support';

@@ -29,7 +29,10 @@ async function readSecrets(
 }
 
 /** FAILED_PRECONDITION if the managers know nothing of namespaces. */
-export async function readNamespace(connection: Connection, place: StackPlace): Promise<ReleaseState> {
+export async function readNamespace(
+  connection: Connection,
+  place: StackPlace,
+): Promise<ReleaseState> {
   const { cluster } = await connection.call(ControlService.getCluster, {});
   const version = cluster?.storeVersion ?? 0;
   if (version < namespacesVersion)
@@ -63,7 +66,9 @@ export async function readNamespace(connection: Connection, place: StackPlace): 
     existing: {
       secrets: secrets.flatMap(({ spec }) => spec ?? []).filter(isOffered),
       configs: read.flatMap(({ spec, data }) => (spec === undefined ? [] : { ...spec, data })),
-      volumes: volumes.flatMap(({ spec, isRemoving }) => (isRemoving ? [] : (spec ?? []))).filter(isOffered),
+      volumes: volumes
+        .flatMap(({ spec, isRemoving }) => (isRemoving ? [] : (spec ?? [])))
+        .filter(isOffered),
     },
   };
 }

@@ -13,6 +13,7 @@ import {
   UpdateState,
 } from '#proto';
 import type { Node, Service, Task } from '#proto';
+import { kindLabel } from '#spec/namespace';
 import { isExpectedOn } from './global.ts';
 import { isGivenUp, ranSinceMs } from './restart.ts';
 import { lateAtMs } from './update-slot.ts';
@@ -31,6 +32,8 @@ import { isPausedByUser, updateStateOf } from '../tasks/update-state.ts';
 const failuresMax = 3;
 /** and this much time has passed since its start: services that it needs may still be starting. */
 const failureGraceMs: Ms = 60_000;
+/** Pods have no dependencies: they fail until their database is up. As long as Helm waits. */
+const podFailureGraceMs: Ms = 300_000;
 
 export type ServiceProgress =
   | { readonly kind: 'done' }
@@ -140,7 +143,8 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
   const failures = last.restartCount + Number(isEndedByItself(last));
   if (failures >= failuresMax) {
     const failure = newestFailed(members) ?? last;
-    const lateMs = startMs + failureGraceMs;
+    const isPod = service.spec?.labels[kindLabel] !== undefined;
+    const lateMs = startMs + (isPod ? podFailureGraceMs : failureGraceMs);
     return nowMs >= lateMs
       ? failed(`its tasks have failed ${failures} times; the last: ${textOf(failure)}`, members)
       : underWay(lateMs);

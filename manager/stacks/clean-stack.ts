@@ -280,7 +280,8 @@ function removeObjects(
     }
   const shared = isUnwantedWhole(stack) ? networksOfNamespaces(tx, stack) : [];
   for (const network of tx.list('network')) {
-    const isOwn = isOfStack(network, name) && wanted.isUnwanted('networks', network.spec?.name ?? '');
+    const isOwn =
+      isOfStack(network, name) && wanted.isUnwanted('networks', network.spec?.name ?? '');
     if (!isOwn && !shared.includes(network.id)) continue;
     const user = userOf(tx, name, 'network', network.id);
     if (user === 'own') isDone = false;
@@ -383,7 +384,8 @@ export function removeLeftVolumes(
       userOf(tx, stack, 'file', secret.id) !== 'none' ||
       routeUsersOf(tx, 'secret', secret).length > 0 ||
       backupsBySecret(tx, stack, true).has((secret.spec?.name ?? '').toLowerCase());
-    if (!isUsed && ++changes <= changesPerStep) tx.update('secret', { ...secret, isReplaced: true });
+    if (!isUsed && ++changes <= changesPerStep)
+      tx.update('secret', { ...secret, isReplaced: true });
   }
   if (changes > changesPerStep)
     lines.push(`${changes - changesPerStep} more volumes are left: run the command again`);

@@ -1,6 +1,13 @@
 /** What is special about stacks that were made from Kubernetes manifests. */
 import { ClusterError, hasCode } from '#lib';
-import { NetworkSpec, StackChange, StackChangeKind, StackSecret, StackSpec, hiddenName } from '#proto';
+import {
+  NetworkSpec,
+  StackChange,
+  StackChangeKind,
+  StackSecret,
+  StackSpec,
+  hiddenName,
+} from '#proto';
 import type { SecretSpec, ServiceSpec, Stack } from '#proto';
 import { stackLabel } from '#scheduler';
 import {
@@ -18,8 +25,11 @@ import { createNetwork } from '../networks/write-network.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { stackRevisions } from './stack-revisions.ts';
 
-export const isKept = ({ spec }: { readonly spec?: Pick<SecretSpec, 'labels'> | undefined }): boolean =>
-  spec?.labels[policyLabel] === policies.keep;
+export const isKept = ({
+  spec,
+}: {
+  readonly spec?: Pick<SecretSpec, 'labels'> | undefined;
+}): boolean => spec?.labels[policyLabel] === policies.keep;
 
 /** Whether a job runs again although it has not changed. Of Kubernetes' jobs, only hooks do. */
 export const isRepeated = ({ labels }: ServiceSpec): boolean =>
@@ -57,13 +67,20 @@ export function joinNamespace(
 }
 
 /** ALREADY_EXISTS if another stack of the namespace has a Service of the same name: the two would share its traffic. */
-export function requireOwnNames(tx: ReadTransaction, { name, namespace, services }: StackSpec): void {
+export function requireOwnNames(
+  tx: ReadTransaction,
+  { name, namespace, services }: StackSpec,
+): void {
   const network = namespace === '' ? undefined : tx.byName('network', namespaceNetwork(namespace));
   if (network === undefined) return;
   const namesOf = (spec: ServiceSpec | undefined): readonly string[] =>
     spec?.endpoint?.dnsNames.map((one) => one.name) ?? [];
   const own = new Set(services.flatMap(namesOf));
-  for (const { id, spec, isRemoving } of (tx.unscoped ?? tx).byIndex('service', 'network', network.id)) {
+  for (const { id, spec, isRemoving } of (tx.unscoped ?? tx).byIndex(
+    'service',
+    'network',
+    network.id,
+  )) {
     // Services of other namespaces are attached too, after their own network.
     if (isRemoving || spec?.task?.networks[0]?.network !== network.id) continue;
     const taken = namesOf(spec).find((one) => own.has(one));

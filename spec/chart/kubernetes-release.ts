@@ -64,7 +64,9 @@ export function lookupIn({ secrets, configs }: ReleaseState, release: Release): 
         ),
       }),
     );
-    return name === '' ? { items: objects } : objects.find(({ metadata }) => metadata.name === name);
+    return name === ''
+      ? { items: objects }
+      : objects.find(({ metadata }) => metadata.name === name);
   };
 }
 
@@ -82,7 +84,10 @@ export function convertChart(
   return convertManifests(manifests, { ...options, switchOf });
 }
 
-const filesOf = ({ secrets, configs }: Pick<StackSpec, 'secrets' | 'configs'>): ReadonlyMap<string, StackSecret> =>
+const filesOf = ({
+  secrets,
+  configs,
+}: Pick<StackSpec, 'secrets' | 'configs'>): ReadonlyMap<string, StackSecret> =>
   new Map([
     ...secrets.map((one) => [`secret ${one.spec?.name}`, one] as const),
     ...configs.map((one) => [`config ${one.spec?.name}`, one] as const),
@@ -112,14 +117,20 @@ function generatedFiles(
 ): readonly string[] {
   const stored = filesOf(state);
   const files = [...filesOf(spec)].filter(([key]) => !settled.has(key));
-  const changed = files.filter(([key, one]) => key.startsWith('secret') && differ(one, stored.get(key)));
+  const changed = files.filter(
+    ([key, one]) => key.startsWith('secret') && differ(one, stored.get(key)),
+  );
   if (changed.length === 0) return [];
   const second = again();
   const others = filesOf(second);
   const random = files.filter(([key, one]) => differ(one, others.get(key)));
-  const isWord = random.every(([key, { data }]) => stored.has(key) && /^[\w+/=-]+\n?$/.test(decoded(data)));
+  const isWord = random.every(
+    ([key, { data }]) => stored.has(key) && /^[\w+/=-]+\n?$/.test(decoded(data)),
+  );
   if (isWord && settingsOf(spec) === settingsOf(second)) return random.map(([key]) => key);
-  const lost = changed.filter((one) => random.includes(one)).map(([, one]) => one.spec?.labels ?? {});
+  const lost = changed
+    .filter((one) => random.includes(one))
+    .map(([, one]) => one.spec?.labels ?? {});
   for (const [name, keys] of Map.groupBy(lost, (labels) => labels[nameLabel]))
     warn(
       `Secret ${name}: the chart generates a new ${keys.map((labels) => labels[keyLabel]).join(', ')} each time: if stored data depends on it, roll back, and set it in the values`,
@@ -133,22 +144,45 @@ export function kubernetesStack(
   release: Release,
   state: ReleaseState | undefined,
   render: () => RenderedChart,
-  { ignoresRoles = false, skipsHooks = false, awaitsHealth = false, nameOf = plainName, warn }: KubernetesOptions,
+  {
+    ignoresRoles = false,
+    skipsHooks = false,
+    awaitsHealth = false,
+    nameOf = plainName,
+    warn,
+  }: KubernetesOptions,
 ): StackSpec {
   const { name: stack, namespace = 'default', isUpgrade } = release;
-  const options = { stack, namespace, existing: state?.existing, ignoresRoles, rolesFlag: nameOf('ignore-roles') };
+  const options = {
+    stack,
+    namespace,
+    existing: state?.existing,
+    ignoresRoles,
+    rolesFlag: nameOf('ignore-roles'),
+  };
   const converted = convertChart(rendered, { ...options, warn });
   for (const text of converted.warnings) warn(text);
   const hooks = skipsHooks ? [] : converted.hooks;
   const action = isUpgrade ? 'upgrade' : 'install';
-  const spec = withPolicies(withHooks(converted.spec, hooks, { action, awaitsHealth, warn }), converted, true);
+  const spec = withPolicies(
+    withHooks(converted.spec, hooks, { action, awaitsHealth, warn }),
+    converted,
+    true,
+  );
   if (state === undefined) return spec;
   const stored = filesOf(state);
-  const once = new Set(converted.installedOnce.map(({ type, name }) => `${type} ${name}`).filter((key) => stored.has(key)));
+  const once = new Set(
+    converted.installedOnce
+      .map(({ type, name }) => `${type} ${name}`)
+      .filter((key) => stored.has(key)),
+  );
   const again = (): StackSpec => convertChart(render(), options).spec;
   const kept = new Set([...once, ...generatedFiles(converted.spec, state, once, again, warn)]);
   const volumes = state.existing.volumes.filter(({ labels }) => labels[stackLabel] === stack);
-  if (!isUpgrade && volumes.length > 0) warn(`${leftVolumesNote(stack, volumes, state, spec)}: to start empty, uninstall it with ${nameOf('volumes')} and install it again`);
+  if (!isUpgrade && volumes.length > 0)
+    warn(
+      `${leftVolumesNote(stack, volumes, state, spec)}: to start empty, uninstall it with ${nameOf('volumes')} and install it again`,
+    );
   return keepingData(spec, (type, { name }) => kept.has(`${type} ${name}`));
 }
 
@@ -158,7 +192,10 @@ function leftVolumesNote(
   state: ReleaseState,
   spec: StackSpec,
 ): string {
-  const names = volumes.slice(0, 5).map(({ name }) => name).join(', ');
+  const names = volumes
+    .slice(0, 5)
+    .map(({ name }) => name)
+    .join(', ');
   const passwords =
     spec.secrets.length === 0
       ? ''

@@ -45,11 +45,10 @@ export async function lintChart(
     const needed = new Set<string>();
     const { namespace } = environment;
     const release = { name: 'test-release', namespace, revision: 1, isUpgrade: false };
-    const rendered = renderChart(
-      resolved,
-      release,
-      { ...environment, onRefusal: (message) => needed.add(message) },
-    );
+    const rendered = renderChart(resolved, release, {
+      ...environment,
+      onRefusal: (message) => needed.add(message),
+    });
     for (const message of needed) find('INFO', `templates: needs values: ${message}`);
     if (rendered.documents.length === 0) find('ERROR', 'templates: nothing is rendered');
     else if (needed.size === 0 && rendered.format === 'kubernetes') {

@@ -58,17 +58,30 @@ export function withHooks(
   const last = before.slice(-1);
   const running = spec.services.filter((one) => !isJob(one));
   const later = jobsOf(`post-${action}`).map((job) =>
-    before.some(({ name }) => name === job.name) ? { ...job, name: `${job.name.slice(0, 58)}-post` } : job,
+    before.some(({ name }) => name === job.name)
+      ? { ...job, name: `${job.name.slice(0, 58)}-post` }
+      : job,
   );
   const [first, ...rest] = inSequence(later);
-  const awaited = first && after(after(first, last, COMPLETED), running, awaitsHealth ? HEALTHY : STARTED);
+  const awaited =
+    first && after(after(first, last, COMPLETED), running, awaitsHealth ? HEALTHY : STARTED);
   const labels = { ...spec.labels };
   for (const unrun of ['delete', 'rollback'] as const) {
     const found = hooks.filter(({ events }) => events.some((one) => one.endsWith(`-${unrun}`)));
     for (const { where, service } of found)
-      warn(`${where}: ${service.name} is a ${unrun} hook, and those are not supported: it will not run then`);
-    if (found.length > 0) labels[unrunLabel(unrun)] = found.map(({ service }) => service.name).slice(0, 20).join(', ');
+      warn(
+        `${where}: ${service.name} is a ${unrun} hook, and those are not supported: it will not run then`,
+      );
+    if (found.length > 0)
+      labels[unrunLabel(unrun)] = found
+        .map(({ service }) => service.name)
+        .slice(0, 20)
+        .join(', ');
   }
   const services = spec.services.map((one) => after(one, last, COMPLETED));
-  return { ...spec, labels, services: [...before, ...services, ...(awaited ? [awaited] : []), ...rest] };
+  return {
+    ...spec,
+    labels,
+    services: [...before, ...services, ...(awaited ? [awaited] : []), ...rest],
+  };
 }

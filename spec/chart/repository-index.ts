@@ -32,7 +32,10 @@ function versionsInLines(index: string, name: string): readonly Version[] | unde
   if (heading < 0) return undefined;
   const rest = index.slice(heading + name.length + 4);
   const section = rest.slice(0, /\n(?: {2})?[^\s#-]/.exec(rest)?.index);
-  const items = section.split('\n  - ').slice(1).map((item) => `    ${item}`);
+  const items = section
+    .split('\n  - ')
+    .slice(1)
+    .map((item) => `    ${item}`);
   const versions = items.map((item) => ({
     version: /^ {4}version: ["']?([\w.+-]+)["']?$/m.exec(item)?.[1] ?? '',
     read: () => parsed(item),

@@ -9,7 +9,10 @@ export function withPolicies(
   { kept, namespace }: ConvertedManifests,
   hasGenerated: boolean,
 ): StackSpec {
-  const marked = <T extends Pick<SecretSpec, 'name' | 'labels'>>(type: PartName['type'], part: T): T => {
+  const marked = <T extends Pick<SecretSpec, 'name' | 'labels'>>(
+    type: PartName['type'],
+    part: T,
+  ): T => {
     const isKept = kept.some((one) => one.type === type && one.name === part.name);
     if (!isKept && !(hasGenerated && type === 'secret')) return part;
     const policy = isKept ? policies.keep : policies.withVolumes;

@@ -14,7 +14,11 @@ import { chartFolder } from '#test/_support/chart-folder';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 
 /** In the layout of `helm repo index`. */
-const entry = (version: string, url = `web-${version}.tgz`, digest = ''): string => `  - annotations:
+const entry = (
+  version: string,
+  url = `web-${version}.tgz`,
+  digest = '',
+): string => `  - annotations:
       images: |
         - name: web
           version: 9.9.9
@@ -32,22 +36,37 @@ const indexOf = (web: string): string =>
   `apiVersion: v1\nentries:\n  web-admin:\n${entry('7.0.0')}  web:\n${web}  zoo:\n${entry('8.0.0')}generated: "2026-01-01T00:00:00Z"\n`;
 
 test('an index gives the same versions in any layout', (t) => {
-  const text = indexOf(['2.0.0-rc.1', '1.10.0', 'v1.11.0+up', '1.9.0'].map((one) => entry(one)).join(''));
+  const text = indexOf(
+    ['2.0.0-rc.1', '1.10.0', 'v1.11.0+up', '1.9.0'].map((one) => entry(one)).join(''),
+  );
   const value: unknown = parse(text);
-  for (const index of [text, text.replaceAll('\n', '\r\n'), JSON.stringify(value), stringify(value, { indent: 4 })]) {
-    const find = (constraint: string, name = 'web'): string => findInIndex('repo', index, name, constraint).version;
+  for (const index of [
+    text,
+    text.replaceAll('\n', '\r\n'),
+    JSON.stringify(value),
+    stringify(value, { indent: 4 }),
+  ]) {
+    const find = (constraint: string, name = 'web'): string =>
+      findInIndex('repo', index, name, constraint).version;
     t.deepEqual(
       [find(''), find('~1.9'), find('1.10.0'), find('2.0.0-rc.1'), find('', 'zoo')],
       ['v1.11.0+up', '1.9.0', '1.10.0', '2.0.0-rc.1', '8.0.0'],
     );
-    t.throws(() => find('^7'), { message: /no version \^7 of web; available versions: 2\.0\.0-rc\.1, / });
+    t.throws(() => find('^7'), {
+      message: /no version \^7 of web; available versions: 2\.0\.0-rc\.1, /,
+    });
     t.throws(() => find('', 'common'), { message: 'repo has no chart common' });
   }
-  t.throws(() => findInIndex('repo', '<html>', 'web', ''), { message: /is not a chart repository/ });
+  t.throws(() => findInIndex('repo', '<html>', 'web', ''), {
+    message: /is not a chart repository/,
+  });
 });
 
 test('an index that is too large to parse is searched', (t) => {
-  const index = indexOf(entry('1.0.0')).replace('  web:\n', `${entry('7.0.0').repeat(100_000)}  web:\n`);
+  const index = indexOf(entry('1.0.0')).replace(
+    '  web:\n',
+    `${entry('7.0.0').repeat(100_000)}  web:\n`,
+  );
   t.true(index.length > 16 << 20);
   t.deepEqual(findInIndex('repo', index, 'web', '').urls, ['web-1.0.0.tgz']);
 });
@@ -65,8 +84,12 @@ async function serve(t: ExecutionContext, files: Record<string, string | Uint8Ar
 }
 
 async function aPackage(t: ExecutionContext) {
-  const { top, chart } = chartFolder(t, 'web', { 'templates/a.yaml': 'services: {from-web: {image: a}}\n' });
-  const archive = await packChart(await openChart({ reference: chart, version: '' }, () => Promise.reject(new Error())));
+  const { top, chart } = chartFolder(t, 'web', {
+    'templates/a.yaml': 'services: {from-web: {image: a}}\n',
+  });
+  const archive = await packChart(
+    await openChart({ reference: chart, version: '' }, () => Promise.reject(new Error())),
+  );
   return { top, archive, digest: createHash('sha256').update(archive).digest('hex') };
 }
 
@@ -75,12 +98,18 @@ const run = (top: string, ...args: readonly string[]) =>
 
 test('a chart is pulled if it matches its digest, also as a dependency', async (t) => {
   const { top, archive, digest } = await aPackage(t);
-  const index = indexOf(entry('1.0.0', 'web.tgz', digest) + entry('0.9.0', 'web.tgz', '0'.repeat(64)));
+  const index = indexOf(
+    entry('1.0.0', 'web.tgz', digest) + entry('0.9.0', 'web.tgz', '0'.repeat(64)),
+  );
   const { url } = await serve(t, { '/stable/index.yaml': index, '/stable/web.tgz': archive });
   const pull = ['pull', 'web', '--repo', `${url}/stable`, '-d', top];
   t.regex((await run(top, ...pull, '--version', '0.9.0')).err, /does not match its digest/);
   t.deepEqual(readdirSync(top), ['web']);
-  t.like(await run(top, ...pull), { code: 0, err: '', out: `Pulled: ${url}/stable/web:1.0.0\nDigest: sha256:${digest}\n` });
+  t.like(await run(top, ...pull), {
+    code: 0,
+    err: '',
+    out: `Pulled: ${url}/stable/web:1.0.0\nDigest: sha256:${digest}\n`,
+  });
   t.deepEqual(readdirSync(top), ['web', 'web-1.0.0.tgz']);
   const { chart } = chartFolder(t, 'site', {
     'Chart.yaml': `apiVersion: v2\nname: site\nversion: 1.0.0\ndependencies: [{name: web, version: 1.x.x, repository: "${url}/stable/"}]\n`,
@@ -92,8 +121,13 @@ test('a chart is pulled if it matches its digest, also as a dependency', async (
 test("Helm's repositories are known by name, and their login goes to no other server", async (t) => {
   const { top, archive, digest } = await aPackage(t);
   const other = await serve(t, { '/web.tgz': archive });
-  const own = await serve(t, { '/index.yaml': indexOf(entry('1.0.0', `${other.url}/web.tgz`, digest)) });
-  t.regex((await run(top, 'template', 'acme/web')).err, /Helm has no repository acme: .* web --repo URL/);
+  const own = await serve(t, {
+    '/index.yaml': indexOf(entry('1.0.0', `${other.url}/web.tgz`, digest)),
+  });
+  t.regex(
+    (await run(top, 'template', 'acme/web')).err,
+    /Helm has no repository acme: .* web --repo URL/,
+  );
   const repositories = [{ name: 'acme', url: own.url, username: 'ann', password: 'secret' }];
   writeFileSync(join(top, 'repositories.yaml'), stringify({ repositories }));
   t.regex((await run(top, 'template', 'acme/web')).out, /from-web/);

@@ -45,29 +45,42 @@ const object = (kind: string, name: string, rest: string, annotations = ''): str
 };
 
 const deployment = (name: string, container = '', pod = ''): string =>
-  object('Deployment', name, `spec:
+  object(
+    'Deployment',
+    name,
+    `spec:
   selector: {matchLabels: {app: ${name}} }
   template:
     metadata: {labels: {app: ${name}} }
-    spec: {containers: [{name: main, image: "${name}:1", ${container}}], ${pod}}`);
+    spec: {containers: [{name: main, image: "${name}:1", ${container}}], ${pod}}`,
+  );
 
 const hook = (name: string, events: string, weight = 0): string =>
-  object('Job', name, `spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never, containers: [{name: main, image: "${name}:1"}]} } }`,
-    `helm.sh/hook: "${events}", helm.sh/hook-weight: "${weight}"`);
+  object(
+    'Job',
+    name,
+    `spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never, containers: [{name: main, image: "${name}:1"}]} } }`,
+    `helm.sh/hook: "${events}", helm.sh/hook-weight: "${weight}"`,
+  );
 
-const fromSecret = (name: string): string => `env: [{name: PASSWORD, valueFrom: {secretKeyRef: {name: ${name}, key: password} } }]`;
+const fromSecret = (name: string): string =>
+  `env: [{name: PASSWORD, valueFrom: {secretKeyRef: {name: ${name}, key: password} } }]`;
 
 async function specsOf(stack: string): Promise<Record<string, ServiceSpec>> {
   const { services } = await listServices(connection);
   return Object.fromEntries(
-    services.flatMap(({ spec, isRemoving }) => (!isRemoving && spec?.name.startsWith(`${stack}_`) ? [[spec.name, spec]] : [])),
+    services.flatMap(({ spec, isRemoving }) =>
+      !isRemoving && spec?.name.startsWith(`${stack}_`) ? [[spec.name, spec]] : [],
+    ),
   );
 }
 
 async function secretsOf(name: string): Promise<Record<string, string>> {
   const { secrets } = await connection.call(ControlService.readStackSecrets, { name });
   return Object.fromEntries(
-    secrets.flatMap(({ spec, data }) => (spec?.labels[keyLabel] ? [[spec.name, Buffer.from(data).toString()]] : [])),
+    secrets.flatMap(({ spec, data }) =>
+      spec?.labels[keyLabel] ? [[spec.name, Buffer.from(data).toString()]] : [],
+    ),
   );
 }
 
@@ -78,12 +91,18 @@ function filesOf(t: ExecutionContext, files: Record<string, string>): (name: str
 
 test('a second file adds to the first, until --prune', async (t) => {
   const at = filesOf(t, {
-    'all/web.yaml': deployment('web', fromSecret('key')) + object('Secret', 'key', 'stringData: {password: one}'),
-    'all/service.yaml': object('Service', 'front', 'spec: {selector: {app: web}, ports: [{port: 80}]}'),
+    'all/web.yaml':
+      deployment('web', fromSecret('key')) + object('Secret', 'key', 'stringData: {password: one}'),
+    'all/service.yaml': object(
+      'Service',
+      'front',
+      'spec: {selector: {app: web}, ports: [{port: 80}]}',
+    ),
     'cache.yaml': deployment('cache'),
     two: 'two',
   });
-  const apply = (file: string, ...flags: string[]) => lab.tryTsctl(['apply', '-f', at(file), '-n', 'shop', ...flags]);
+  const apply = (file: string, ...flags: string[]) =>
+    lab.tryTsctl(['apply', '-f', at(file), '-n', 'shop', ...flags]);
   t.like(await apply('all/web.yaml', '--dry-run'), { code: 2, stderr: '' });
   t.deepEqual(await specsOf('shop'), {});
   t.like(await apply('all/web.yaml', '-d'), { code: 0, stderr: '' });
@@ -92,13 +111,19 @@ test('a second file adds to the first, until --prune', async (t) => {
   t.like(await apply('all/service.yaml', '-d'), { code: 0, stderr: '' });
   t.like(await apply('cache.yaml', '-d'), { code: 0, stderr: '' });
   t.like(await specsOf('shop'), {
-    shop_web: { endpoint: { dnsNames: [{ name: 'front' }] }, mode: { replicated: { replicas: 2 } } },
+    shop_web: {
+      endpoint: { dnsNames: [{ name: 'front' }] },
+      mode: { replicated: { replicas: 2 } },
+    },
     shop_cache: { name: 'shop_cache' },
   });
   t.deepEqual(await secretsOf('shop'), { 'shop_key.password': 'two' });
   t.like(await apply('cache.yaml', '-d'), { stdout: 'Nothing has changed\n' });
   t.regex((await apply('all', '--name', 'other', '-d')).stderr, /already has a Service front/);
-  t.regex((await lab.tryTsctl(['apply', '-f', at('all'), '--name', 'shop', '-n', 'x'])).stderr, /is in namespace shop/);
+  t.regex(
+    (await lab.tryTsctl(['apply', '-f', at('all'), '--name', 'shop', '-n', 'x'])).stderr,
+    /is in namespace shop/,
+  );
   t.is((await apply('all', '--prune', '-q')).code, 0);
   await poll('pruned', async () => Object.keys(await specsOf('shop')).join() === 'shop_web');
   await lab.tsctl(['stack', 'rollback', '-d', 'shop', '--to', '3']);
@@ -111,13 +136,22 @@ test('a Secret may come from another stack of the namespace, or from secret crea
     'secret.yaml': object('Secret', 'shared', 'stringData: {password: one}'),
     'app.yaml': deployment('app', fromSecret('shared')),
   });
-  const apply = (file: string, name: string, namespace: string) => lab.tryTsctl(['apply', '-d', '-f', at(file), '--name', name, '-n', namespace]);
-  const secretOf = async (stack: string) => (await specsOf(stack))[`${stack}_app`]?.task?.containers[0]?.secrets[0]?.name;
+  const apply = (file: string, name: string, namespace: string) =>
+    lab.tryTsctl(['apply', '-d', '-f', at(file), '--name', name, '-n', namespace]);
+  const secretOf = async (stack: string) =>
+    (await specsOf(stack))[`${stack}_app`]?.task?.containers[0]?.secrets[0]?.name;
   await apply('secret.yaml', 'keys', 'one');
   await apply('app.yaml', 'first', 'one');
   t.is(await secretOf('first'), 'keys_shared.password');
   // Its name would fit, but it belongs to a stack that has nothing to do with the namespace.
-  await lab.tsctl(['secret', 'create', '--label', 'com.docker.stack.namespace=x', 'shared.password', at('app.yaml')]);
+  await lab.tsctl([
+    'secret',
+    'create',
+    '--label',
+    'com.docker.stack.namespace=x',
+    'shared.password',
+    at('app.yaml'),
+  ]);
   t.regex((await apply('app.yaml', 'second', 'two')).stderr, /app\.yaml:\d+.*shared/);
   await lab.tsctl(['secret', 'create', 'two_shared.password', at('app.yaml')]);
   await apply('app.yaml', 'second', 'two');
@@ -126,20 +160,37 @@ test('a Secret may come from another stack of the namespace, or from secret crea
 
 test('commands for Compose files and plans say what to do with a manifest', async (t) => {
   const file = filesOf(t, { 'web.yaml': deployment('web') })('web.yaml');
-  for (const args of [['stack', 'deploy', '-c', file, 'x'], ['apply', file]])
+  for (const args of [
+    ['stack', 'deploy', '-c', file, 'x'],
+    ['apply', file],
+  ])
     t.regex((await tsctl(new FakeDaemon(), args)).err, /manifest.*'tsctl apply -f/);
-  t.regex((await tsctl(new FakeDaemon(), ['stack', 'config', '-c', file, '-n', 'a'])).out, /^ {2}a_web:$/m);
+  t.regex(
+    (await tsctl(new FakeDaemon(), ['stack', 'config', '-c', file, '-n', 'a'])).out,
+    /^ {2}a_web:$/m,
+  );
 });
 
 const database = {
   'templates/db.yaml':
-    deployment('db', `${fromSecret('db')}, args: ["{{ .Values.size }}"], volumeMounts: [{name: data, mountPath: /data}]`,
-      'volumes: [{name: data, persistentVolumeClaim: {claimName: data} }]') +
-    object('PersistentVolumeClaim', 'data', 'spec: {accessModes: [ReadWriteOnce]}'),
+    deployment(
+      'db',
+      `${fromSecret('db')}, args: ["{{ .Values.size }}"], volumeMounts: [{name: data, mountPath: /data}]`,
+      'volumes: [{name: data, persistentVolumeClaim: {claimName: data} }]',
+    ) + object('PersistentVolumeClaim', 'data', 'spec: {accessModes: [ReadWriteOnce]}'),
   'templates/secrets.yaml':
     '{{ $old := lookup "v1" "Secret" .Release.Namespace "db" }}\n' +
-    object('Secret', 'db', 'data: {password: "{{ if $old }}{{ $old.data.password }}{{ else }}{{ randAscii 40 | printf "a b%s" | b64enc }}{{ end }}"}') +
-    object('Secret', 'once', 'stringData: {password: "a {{ randAlpha 9 }}"}', 'helm.sh/hook: pre-install') +
+    object(
+      'Secret',
+      'db',
+      'data: {password: "{{ if $old }}{{ $old.data.password }}{{ else }}{{ randAscii 40 | printf "a b%s" | b64enc }}{{ end }}"}',
+    ) +
+    object(
+      'Secret',
+      'once',
+      'stringData: {password: "a {{ randAlpha 9 }}"}',
+      'helm.sh/hook: pre-install',
+    ) +
     object('Secret', 'naive', 'stringData: {password: "{{ randAlpha 9 }}"}'),
   'values.yaml': 'size: 1\n',
 };
@@ -152,7 +203,10 @@ test('generated passwords survive an upgrade, a failed lookup and a new installa
   const upgrade = ['chart', 'upgrade', 'pg', chart, '--set', 'size=2', '-d'];
   t.like(await lab.tryTsctl(upgrade), { code: 0 });
   t.deepEqual(await secretsOf('pg'), first);
-  t.regex((await lab.tryTsctl([...upgrade, '-i', '-n', 'other'])).stderr, /pg is in namespace data/);
+  t.regex(
+    (await lab.tryTsctl([...upgrade, '-i', '-n', 'other'])).stderr,
+    /pg is in namespace data/,
+  );
   t.regex(await lab.tsctl(['audit']), /ReadStackSecrets +stack pg/);
 
   for (const code of ['UNAVAILABLE', 'NOT_FOUND'] as const) {
@@ -166,20 +220,32 @@ test('generated passwords survive an upgrade, a failed lookup and a new installa
 
   await lab.tsctl(['chart', 'uninstall', 'pg']);
   const again = await lab.tryTsctl(['chart', 'install', 'pg', chart, '-n', 'data', '-d']);
-  t.regex(again.stderr, /volumes of an earlier installation \(pg_data\), and with its generated passwords/);
+  t.regex(
+    again.stderr,
+    /volumes of an earlier installation \(pg_data\), and with its generated passwords/,
+  );
   t.deepEqual(await secretsOf('pg'), first);
 
   // One that is also used elsewhere cannot be kept.
-  writeFileSync(join(chart, 'templates/url.yaml'), deployment('other', 'args: ["{{ randAlpha 9 }}"]'));
-  t.regex((await lab.tryTsctl([...upgrade, '--dry-run'])).stderr, /Secret naive: the chart generates a new password/);
+  writeFileSync(
+    join(chart, 'templates/url.yaml'),
+    deployment('other', 'args: ["{{ randAlpha 9 }}"]'),
+  );
+  t.regex(
+    (await lab.tryTsctl([...upgrade, '--dry-run'])).stderr,
+    /Secret naive: the chart generates a new password/,
+  );
 });
 
 test('hooks run by weight around the services, and a failed one stops the upgrade', async (t) => {
   const { chart } = chartFolder(t, 'site', {
     'templates/site.yaml': deployment('site').replace('site:1', 'site{{ .Values.version }}:1'),
     'templates/hooks.yaml':
-      hook('site-job-a', 'pre-install', 5) + hook('site-job-b', 'pre-install,pre-upgrade', -1) +
-      hook('site-job-c', 'post-install,post-upgrade') + hook('site-job-d', 'pre-delete') + hook('site-job-test', 'test') +
+      hook('site-job-a', 'pre-install', 5) +
+      hook('site-job-b', 'pre-install,pre-upgrade', -1) +
+      hook('site-job-c', 'post-install,post-upgrade') +
+      hook('site-job-d', 'pre-delete') +
+      hook('site-job-test', 'test') +
       `{{ if .Values.bad }}\n${hook('site-job-bad', 'pre-upgrade')}{{ end }}`,
   });
   const run = async (...args: string[]): Promise<[number, string]> => {
@@ -188,11 +254,20 @@ test('hooks run by weight around the services, and a failed one stops the upgrad
     const names = started.slice(before).filter((one) => one.startsWith('site'));
     return [code, names.join(' ').replaceAll('site-job-', '')];
   };
-  t.deepEqual(await run('install', 'site', chart, '--set', 'version=1', '--wait'), [0, 'b a site1 c']);
-  t.deepEqual(await run('upgrade', 'site', chart, '--set', 'version=2', '--wait'), [0, 'b site2 c']);
+  t.deepEqual(await run('install', 'site', chart, '--set', 'version=1', '--wait'), [
+    0,
+    'b a site1 c',
+  ]);
+  t.deepEqual(await run('upgrade', 'site', chart, '--set', 'version=2', '--wait'), [
+    0,
+    'b site2 c',
+  ]);
   t.deepEqual(await run('upgrade', 'site', chart, '--set', 'version=3,bad=true'), [1, 'b bad']);
   t.deepEqual(await run('test', 'site'), [0, 'test']);
   t.deepEqual(await run('rollback', 'site', '1'), [0, 'site1']);
-  t.regex((await lab.tryTsctl(['chart', 'uninstall', 'site'])).stderr, /delete hooks.*site_site-job-d.*--no-hooks/);
+  t.regex(
+    (await lab.tryTsctl(['chart', 'uninstall', 'site'])).stderr,
+    /delete hooks.*site_site-job-d.*--no-hooks/,
+  );
   t.deepEqual(await run('uninstall', 'site', '--no-hooks'), [0, '']);
 });

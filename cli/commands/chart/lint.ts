@@ -30,12 +30,11 @@ export const command: CommandModule = {
       const values = await readValues(cli, options);
       let failed = 0;
       for (const path of paths) {
-        const found = await lintChart(
-          resolve(path),
-          values,
-          () => openSource(cli, path, options),
-          { ...chartEnvironment, namespace: options.namespace, ignoresRoles: options.ignoreRoles === true },
-        );
+        const found = await lintChart(resolve(path), values, () => openSource(cli, path, options), {
+          ...chartEnvironment,
+          namespace: options.namespace,
+          ignoresRoles: options.ignoreRoles === true,
+        });
         const isBad = found.some(
           ({ severity }) =>
             severity === 'ERROR' || (severity === 'WARNING' && options.strict === true),

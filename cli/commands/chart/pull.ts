@@ -16,7 +16,10 @@ interface Options extends SourceFlags {
 export const command: CommandModule = {
   configure(command, cli) {
     command
-      .argument('<CHART>', 'oci://REGISTRY/PATH/NAME, a name in --repo, or REPO/NAME after helm repo add')
+      .argument(
+        '<CHART>',
+        'oci://REGISTRY/PATH/NAME, a name in --repo, or REPO/NAME after helm repo add',
+      )
       .option('-d, --destination <dir>', 'directory to write the archive to', '.')
       .option('--untar', 'unpack the archive')
       .option('--untardir <dir>', 'directory to unpack into, relative to the destination', '.');
@@ -27,7 +30,11 @@ export const command: CommandModule = {
       'tsctl chart pull redis --repo https://charts.example',
     ]);
     command.action(async (reference: string, options: Options) => {
-      const { archive, name, digest } = await pullSource(cli, sourceOf(reference, options), options);
+      const { archive, name, digest } = await pullSource(
+        cli,
+        sourceOf(reference, options),
+        options,
+      );
       const files = await unpackChart(name, archive);
       const { metadata } = await readChart(name, files, unpackChart);
       if (options.untar === true) {

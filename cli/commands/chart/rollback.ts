@@ -29,7 +29,11 @@ export const command: CommandModule = {
       const toRevision =
         revision === undefined ? 0 : parseInteger('REVISION', revision, 1, countMax);
       const connection = await cli.connect();
-      requireNoHooks(await requireRelease(connection, name, options.namespace), 'rollback', options);
+      requireNoHooks(
+        await requireRelease(connection, name, options.namespace),
+        'rollback',
+        options,
+      );
       await rollbackStack(cli, connection, name, {
         toRevision,
         isDetached: options.detach === true,

@@ -20,12 +20,15 @@ export const command: CommandModule = {
     addHooksFlag(command, 'delete');
     addWaitFlags(command, 'exit immediately instead of waiting for the removal to finish');
     addExamples(command, ['tsctl chart uninstall site']);
-    command.action(async (names: readonly string[], options: RemovalFlags & NamespaceFlag & HooksFlag) => {
-      const connection = await cli.connect();
-      // The volumes of a release outlive it.
-      const check = options.volumes === true ? findRelease : requireRelease;
-      await removeStacks(cli, connection, names, options, async (name) =>
- requireNoHooks(await check(connection, name, options.namespace), 'delete', options));
-    });
+    command.action(
+      async (names: readonly string[], options: RemovalFlags & NamespaceFlag & HooksFlag) => {
+        const connection = await cli.connect();
+        // The volumes of a release outlive it.
+        const check = options.volumes === true ? findRelease : requireRelease;
+        await removeStacks(cli, connection, names, options, async (name) =>
+          requireNoHooks(await check(connection, name, options.namespace), 'delete', options),
+        );
+      },
+    );
   },
 };

@@ -58,15 +58,26 @@ async function readInputs(
   const disk = projectFiles(signal);
   const [first = ''] = paths;
   // The loader of Compose files has the better errors.
-  const head = first === '' ? [] : await readManifestFiles([first], false, signal).catch((error: unknown) => {
-    if (first === '-') throw error;
-    return [];
-  });
+  const head =
+    first === ''
+      ? []
+      : await readManifestFiles([first], false, signal).catch((error: unknown) => {
+          if (first === '-') throw error;
+          return [];
+        });
   if (head.some(({ text }) => looksLikeManifest(text)))
-    return { manifests: [...head, ...(await readManifestFiles(paths.slice(1), false, signal))], files: disk };
+    return {
+      manifests: [...head, ...(await readManifestFiles(paths.slice(1), false, signal))],
+      files: disk,
+    };
   const { text } = head.find(({ file }) => first === '-' || file === first) ?? {};
   const isFirst = (path: string): boolean => path === (first === '-' ? first : resolve(first));
-  return { files: { read: (path) => (text !== undefined && isFirst(path) ? Promise.resolve(text) : disk.read(path)) } };
+  return {
+    files: {
+      read: (path) =>
+        text !== undefined && isFirst(path) ? Promise.resolve(text) : disk.read(path),
+    },
+  };
 }
 
 function printManifests(
@@ -83,7 +94,10 @@ function printManifests(
   const names = options.services === true ? spec.services.map((one) => one.name) : undefined;
   const lines = options.images === true ? imagesOf(spec) : names;
   const shown = shownStack(spec);
-  const text = format === 'json' ? `${JSON.stringify(shown, undefined, 2)}\n` : stringify(shown, { lineWidth: 0 });
+  const text =
+    format === 'json'
+      ? `${JSON.stringify(shown, undefined, 2)}\n`
+      : stringify(shown, { lineWidth: 0 });
   cli.terminal.out(lines?.map((line) => `${line}\n`).join('') ?? text);
 }
 
