@@ -28,12 +28,16 @@ const hostOf = async (): Promise<string> => {
   return task?.host ?? '';
 };
 
+/** The group and mode of the data directory. */
+const topOfVolume = async (): Promise<string> =>
+  (await lab.tsctl(['exec', 'db', 'stat', '-c', '%g %a', dataFolder])).trim();
+
 test.serial('node drain moves the database with every acknowledged row', async (t) => {
   await lab.tsctl(['volume', 'create', 'db']);
   await lab.tsctl([
     ...['service', 'create', '--name', 'db', '--publish', '5432:5432'],
     ...['--constraint', 'node.hostname!=host1', '--mount', `source=db,target=${dataFolder}`],
-    'postgres:local',
+    ...['--fs-group', '2000', 'postgres:local'],
   ]);
   await createTable(address);
   const before = await hostOf();
@@ -45,6 +49,7 @@ test.serial('node drain moves the database with every acknowledged row', async (
   await writer.awaitMore(5);
   await writer.stop();
   t.deepEqual(await missingRows(address, writer.acknowledged), []);
+  t.regex(await topOfVolume(), /^2000 2?700$/);
   t.log(`${writer.acknowledged.length} rows, longest gap ${Math.round(writer.longestGapMs)} ms`);
   await lab.tsctl(['node', 'uncordon', before]);
 });
@@ -69,5 +74,6 @@ test.serial(
     t.log(reason);
     await lab.tsctl(['volume', 'restore', 'db', archive], { deadlineMs: 60_000 });
     t.deepEqual(await missingRows(address, saved), []);
+    t.regex(await topOfVolume(), /^2000 2?700$/);
   },
 );

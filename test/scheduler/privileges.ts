@@ -5,6 +5,8 @@ import {
   DeviceMapping,
   FileReference,
   HealthCheck,
+  Mount,
+  MountKind,
   NodeDescription,
   TaskSpec,
 } from '#proto';
@@ -60,4 +62,18 @@ test('a task with secrets or a health check is not placed on nodes whose agent d
     t.true(acceptsTask(node({ storeVersion: 1 }), task(container)));
   }
   t.true(acceptsTask(node({ storeVersion: 0 }), task({})));
+});
+
+test('an agent that would ignore a subpath, a scratch volume or a setting of the task does not get it', (t) => {
+  const mounting = (mount: Partial<Mount>): Task => task({ mounts: [Mount.create(mount)] });
+  const plain = task({});
+  for (const one of [
+    mounting({ kind: MountKind.VOLUME, source: 'a', subpath: 'b' }),
+    mounting({ kind: MountKind.SCRATCH, source: 'a' }),
+    { ...plain, spec: TaskSpec.create({ ...plain.spec, fsGroup: 0 }) },
+    { ...plain, spec: TaskSpec.create({ ...plain.spec, isPidShared: true }) },
+  ]) {
+    t.false(acceptsTask(node({ storeVersion: 4 }), one));
+    t.true(acceptsTask(node({ storeVersion: 5 }), one));
+  }
 });

@@ -218,6 +218,25 @@ test('a client of an older API does not remove the fields that it cannot know', 
   t.deepEqual(withNewerFields(46, shown, old), old);
 });
 
+test('subpaths and scratch volumes survive an update, also by a client that does not know them', (t) => {
+  const mounts = [
+    Mount.create({ kind: MountKind.VOLUME, source: 'a', target: '/a', subpath: 'x' }),
+    Mount.create({ kind: MountKind.SCRATCH, source: 'b', target: '/b', isInMemory: true }),
+    Mount.create({ kind: MountKind.BIND, source: '/c', target: '/c', subpath: 'y' }),
+  ];
+  const containers = [ContainerSpec.create({ image: 'web:1', mounts })];
+  const task = TaskSpec.create({ containers, fsGroup: 5, isPidShared: true });
+  const spec = stored(ServiceSpec.create({ name: 'web', task }));
+  const shown = read(spec);
+  const all = shown.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+  t.is(all[0]?.VolumeOptions?.Subpath, 'x');
+  const Mounts = all.map(({ VolumeOptions: _, ...known }) => known);
+  const written = withContainer(shown, { Image: 'web:2', Mounts });
+  const next = updated(spec, withNewerFields(44, shown, written)).task;
+  t.like(next, { fsGroup: 5, isPidShared: true, containers: [{ mounts }] });
+  t.is(updated(spec, written).task?.containers[0]?.mounts[0]?.subpath, '');
+});
+
 test('notes cannot show anything that the service does not have, nor volume options to a viewer', (t) => {
   const VolumeOptions = { DriverConfig: { Options: { o: 'addr=hidden' } } };
   const spec = created(

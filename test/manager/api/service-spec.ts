@@ -192,6 +192,25 @@ const refused: readonly (readonly [ServiceSpec, string])[] = [
     ),
     'INVALID_SPEC: duplicate --mount target "/data"',
   ],
+  ...['../a', '/a', 'a/../../b'].map((subpath): readonly [ServiceSpec, string] => [
+    mounts({ kind: MountKind.VOLUME, source: 'a', target: '/data', subpath }),
+    `INVALID_SPEC: --mount "/data": volume-subpath is "${subpath}": use a relative path without '.' and '..', such as a/b`,
+  ]),
+  [
+    mounts({ kind: MountKind.SCRATCH, source: '../a', target: '/data' }),
+    'INVALID_SPEC: --mount "/data": name the scratch volume with source=NAME: use letters, digits, _ . -',
+  ],
+  [
+    mounts({ kind: MountKind.SCRATCH, source: 'a', target: '/data', tmpfsSizeBytes: 1 }),
+    'INVALID_SPEC: --mount "/data": the size of a scratch volume on disk cannot be limited: add medium=memory',
+  ],
+  [
+    mounts(
+      { kind: MountKind.SCRATCH, source: 'a', target: '/a' },
+      { kind: MountKind.SCRATCH, source: 'a', target: '/b', isInMemory: true },
+    ),
+    'INVALID_SPEC: the mounts of scratch volume "a" at "/a" and "/b" differ in medium or size: give both the same',
+  ],
   [
     mounts({ kind: MountKind.TMPFS, target: '/' }),
     "INVALID_SPEC: --mount target '/' would hide the image: use a directory in it",
