@@ -97,7 +97,7 @@ for (const runtime of ['runc', 'crun']) {
   test.serial(`${runtime}: a link that a container left in a volume is not mounted`, async (t) => {
     const run = (mount: string, ...command: readonly string[]) =>
       lab.tryTsctl(['run', '--rm', '--mount', mount, 'busybox:latest', ...command]);
-    await run('source=links,target=/v', 'ln', '-s', '/etc', '/v/out');
+    t.is((await run('source=links,target=/v', 'ln', '-s', '/etc', '/v/out')).code, 0);
     const { stdout, stderr } = await run('source=links,target=/v,volume-subpath=out', 'ls', '/v');
     t.regex(stderr, /"out" is a symbolic link/);
     t.is(stdout, '');
