@@ -28,6 +28,7 @@ test('a service with only an image has one replica and default settings', (t) =>
       ],
       forceUpdate: 0,
       isAtMostOne: false,
+      isPidShared: false,
     },
     replicated: { replicas: 1 },
     startOrder: 'PARALLEL',
