@@ -1,5 +1,4 @@
 /** The parts of a container's mounts that are prepared right before it starts, when earlier containers have written their files. */
-import { posix } from 'node:path';
 import { ClusterError } from '#lib';
 import { MountKind, filesOf, isContent } from '#proto';
 import type { ContainerSpec, Mount } from '#proto';
@@ -16,7 +15,7 @@ interface MountPoint {
   readonly inner: Mount | undefined;
 }
 
-const cleanPath = (path: string): string => posix.resolve('/', path);
+const cleanPath = (path: string): string => path.replaceAll(/\/\.?(?=\/|$)/g, '');
 
 /** Mount points that the OCI runtime cannot create. Pure. */
 function readOnlyMountPoints(spec: ContainerSpec): readonly MountPoint[] {
@@ -30,7 +29,7 @@ function readOnlyMountPoints(spec: ContainerSpec): readonly MountPoint[] {
   ].flatMap(({ target, inner }) => {
     const outer = deepestFirst.find((one) => target.startsWith(`${cleanPath(one.target)}/`));
     if (outer?.kind !== MountKind.SCRATCH || !outer.isReadOnly) return [];
-    return [{ outer, inner, path: posix.relative(cleanPath(outer.target), target) }];
+    return [{ outer, inner, path: target.slice(cleanPath(outer.target).length + 1) }];
   });
 }
 

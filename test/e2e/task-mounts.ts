@@ -19,14 +19,14 @@ services:
     user: '1000'
     read_only: true
     stop_grace_period: 1s
-    command: [sh, -c, 'mkdir -p /work/conf; echo first >/work/file; exec sleep 1001']
-    healthcheck: {test: [CMD, test, -f, /work/file], interval: 200ms}
+    command: [sh, -c, 'mkdir -p /tmp/job/conf; echo first >/tmp/job/file; exec sleep 1001']
+    healthcheck: {test: [CMD, test, -f, /tmp/job/file], interval: 200ms}
     x-tessera: {fs-group: 2000, share-process-namespace: true}
     volumes:
-      - {type: volume, target: /work, x-tessera: {scratch: work}}
+      - {type: volume, target: /tmp/job, x-tessera: {scratch: work}}
       - {type: tmpfs, target: /memory, tmpfs: {size: 1m}, x-tessera: {scratch: memory}}
       - {type: volume, source: data, target: /data, volume: {subpath: a/b}}
-    configs: [{source: one, target: /work/inner/one}]
+    configs: [{source: one, target: /tmp/job/inner/one}]
   side:
     image: busybox:latest
     user: '1000'
@@ -64,7 +64,7 @@ for (const runtime of ['runc', 'crun']) {
     await lab.tsctl(['stack', 'deploy', '-c', file, 'pod'], { deadlineMs: 60_000 });
 
     t.is(await inside('side', 'cat /file /conf/deep/one'), 'first\ntext');
-    t.is(await inside('web', 'cat /work/inner/one'), 'text');
+    t.is(await inside('web', 'cat /tmp/job/inner/one'), 'text');
     t.regex(await inside('side', 'touch /conf/new 2>&1 || :'), /Read-only/);
     const filling = 'dd if=/dev/zero of=/memory/big bs=1M count=2 2>&1 || :';
     t.regex(await inside('side', filling), /No space left/);
