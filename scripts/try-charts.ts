@@ -26,7 +26,7 @@ if (folder === undefined)
   throw new Error('usage: try-charts.ts [--ci] [--warnings] FOLDER [NAME...]');
 
 const release = { name: 'rel', revision: 1, isUpgrade: false };
-const pull = (reference: string): Promise<never> =>
+const pull = ({ reference }: { readonly reference: string }): Promise<never> =>
   Promise.reject(new Error(`${reference} is missing in the charts directory`));
 
 const linesOf = (error: unknown): readonly string[] =>
@@ -47,7 +47,7 @@ async function judge(path: string, file: string | undefined): Promise<Verdict> {
   }
   const [words, details]: [string[], string[]] = [[], []];
   try {
-    const chart = await openChart(path, { pull });
+    const chart = await openChart({ reference: path, version: '' }, pull);
     const given = file === undefined ? {} : readChartYaml(file, readFileSync(file, 'utf8'));
     const resolved = resolveValues(chart, given);
     await checkValues(resolved);

@@ -105,7 +105,9 @@ export async function appliedStack(
   const named = namespaceOf(manifests, flags.namespace);
   const stack = flags.name ?? named ?? 'default';
   const connection = await cli.connect();
-  const current = await unlessMissing(connection.call(ControlService.getStack, { ref: stack }));
+  const found = await unlessMissing(connection.call(ControlService.getStack, { ref: stack }));
+  // A short name may be the beginning of another stack's id.
+  const current = found?.stack?.name.toLowerCase() === stack.toLowerCase() ? found : undefined;
   const namespace = named ?? (current?.spec?.namespace || 'default');
   if (current?.spec !== undefined) requireApplied(current.spec, namespace);
   const { revision = 0, lastGoodRevision = 0, status, deployment } = current?.stack ?? {};

@@ -3,7 +3,7 @@ import { ClusterError, mapBounded } from '#lib';
 import { ControlService, StackSecret } from '#proto';
 import type { SecretSpec } from '#proto';
 import type { ReleaseState } from '#spec/chart/kubernetes-release';
-import { appliedLabel, nameLabel, namespaceLabel } from '#spec/namespace';
+import { appliedLabel, namespaceLabel } from '#spec/namespace';
 import { stackLabel } from '#spec/stack-label';
 import type { Connection } from '../connection.ts';
 import { listFiles, listVolumes } from '../lists.ts';
@@ -53,19 +53,17 @@ export async function readNamespace(
     listVolumes(connection),
   ]);
   const read: StackSecret[] = [];
-  const offered = configs.filter(({ spec }) => spec !== undefined && isOffered(spec));
-  // Those that were made by hand have a key in their name.
-  const usable = offered.filter(({ spec }) => spec?.labels[nameLabel] ?? spec?.name.includes('.'));
-  await mapBounded(usable, callsMax, async ({ id }) => {
+  const ownConfigs = configs.filter(({ spec }) => spec?.labels[stackLabel] === stack);
+  await mapBounded(ownConfigs, callsMax, async ({ id }) => {
     const { config } = await connection.call(ControlService.getConfig, { ref: id });
     read.push(StackSecret.create({ spec: config?.spec, data: config?.data ?? new Uint8Array(0) }));
   });
   return {
     secrets: own,
-    configs: read.filter(({ spec }) => spec?.labels[stackLabel] === stack),
+    configs: read,
     existing: {
       secrets: secrets.flatMap(({ spec }) => spec ?? []).filter(isOffered),
-      configs: read.flatMap(({ spec, data }) => (spec === undefined ? [] : { ...spec, data })),
+      configs: configs.flatMap(({ spec }) => spec ?? []).filter(isOffered),
       volumes: volumes
         .flatMap(({ spec, isRemoving }) => (isRemoving ? [] : (spec ?? [])))
         .filter(isOffered),

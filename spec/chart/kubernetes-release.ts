@@ -124,18 +124,20 @@ function generatedFiles(
   const second = again();
   const others = filesOf(second);
   const random = files.filter(([key, one]) => differ(one, others.get(key)));
-  const isWord = random.every(
-    ([key, { data }]) => stored.has(key) && /^[\w+/=-]+\n?$/.test(decoded(data)),
-  );
-  if (isWord && settingsOf(spec) === settingsOf(second)) return random.map(([key]) => key);
+  // A certificate depends on the values, but not on a password.
+  const words = random.filter(([, { data }]) => !/^-----BEGIN (?!ENCRYPTED)/.test(decoded(data)));
+  const isSafe =
+    words.every(([key, { data }]) => stored.has(key) && /^[\w+/=-]+\n?$/.test(decoded(data))) &&
+    settingsOf(spec) === settingsOf(second);
+  const kept = isSafe ? words : [];
   const lost = changed
-    .filter((one) => random.includes(one))
+    .filter((one) => random.includes(one) && !kept.includes(one))
     .map(([, one]) => one.spec?.labels ?? {});
   for (const [name, keys] of Map.groupBy(lost, (labels) => labels[nameLabel]))
     warn(
       `Secret ${name}: the chart generates a new ${keys.map((labels) => labels[keyLabel]).join(', ')} each time: if stored data depends on it, roll back, and set it in the values`,
     );
-  return [];
+  return kept.map(([key]) => key);
 }
 
 /** `state` is undefined without a cluster. `render` renders the chart again. */

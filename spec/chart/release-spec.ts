@@ -140,8 +140,8 @@ function convertedStack(
 }
 
 interface ReleaseOptions extends StackOptions, KubernetesOptions {
-  /** Called only for charts that render Kubernetes manifests. */
-  readonly readState: () => Promise<ReleaseState>;
+  /** Called only for charts that render Kubernetes manifests. Unset without a cluster. */
+  readonly readState?: () => Promise<ReleaseState>;
 }
 
 /** Undefined as soon as the chart calls `lookup`. */
@@ -169,7 +169,7 @@ async function releaseStack(
   { warn, ...options }: ReleaseOptions,
 ): Promise<PreparedRelease> {
   const alone = renderedAlone(resolved, release, options);
-  const state = alone?.format === 'compose' ? undefined : await options.readState();
+  const state = alone?.format === 'compose' ? undefined : await options.readState?.();
   const render = (): RenderedChart =>
     renderChart(resolved, release, { ...options, lookup: state && lookupIn(state, release) });
   const rendered = alone ?? render();

@@ -51,10 +51,7 @@ test('a Compose file and a chart are converted, deployed and followed until thei
   }).map(([path, text]) => [path, new TextEncoder().encode(text)] as const);
   const chart = await readChart('blog', new Map(files), () => Promise.resolve(new Map()));
   const release = { name: 'blog', revision: 1, isUpgrade: false };
-  const prepared = await prepareRelease(chart, { replicas: 3 }, release, {
-    warn: t.log,
-    readState: () => Promise.reject(new Error('not for Compose')),
-  });
+  const prepared = await prepareRelease(chart, { replicas: 3 }, release, { warn: t.log });
   const specs = [await convert(service('nginx', '2')), prepared.spec];
 
   const reported = await Promise.all(specs.map((spec) => deploy(t, connection, spec)));
