@@ -56,6 +56,7 @@ export interface ReconcilerOptions extends Basics {
   readonly files: HostFiles;
   readonly payload: TaskHost['payload'];
   readonly describe: () => Promise<NodeDescription>;
+  readonly address: string;
   /** `driveAll` is called when it changes from Infinity. */
   readonly aloneAtMs: TaskHost['aloneAtMs'];
   /** Called for each exit of a task's container, possibly more than once. */
@@ -331,6 +332,7 @@ export class Reconciler {
       random,
       log,
       describe: () => this.#options.describe(),
+      nodeAddress: this.#options.address,
       payload: this.#options.payload,
       isReported: this.#options.isReported,
       images: new ImageResolver(runtime.images),

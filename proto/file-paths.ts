@@ -11,7 +11,7 @@ export interface ContainerFile {
 
 const folders = { secret: '/run/secrets/', config: '/' } as const;
 
-/** The secrets of a container, then its configs. */
+/** The secrets of a container, then its configs; without those that are variables. */
 export function filesOf({ secrets, configs }: ContainerSpec): readonly ContainerFile[] {
   const read =
     (kind: ContainerFile['kind']) =>
@@ -19,8 +19,19 @@ export function filesOf({ secrets, configs }: ContainerSpec): readonly Container
       const target = reference.target || reference.name || reference.source;
       return { kind, reference, path: target.startsWith('/') ? target : folders[kind] + target };
     };
-  return [...secrets.map(read('secret')), ...configs.map(read('config'))];
+  const all = [...secrets.map(read('secret')), ...configs.map(read('config'))];
+  return all.filter(({ reference }) => reference.env === '');
 }
+
+/** A secret or config, whether it is a file or a variable. */
+export type UsedPayload = Omit<ContainerFile, 'path'>;
+
+/** The secrets and configs that are environment variables of a container. */
+export const payloadVariablesOf = ({ secrets, configs }: ContainerSpec): readonly UsedPayload[] =>
+  [
+    ...secrets.map((reference) => ({ kind: 'secret' as const, reference })),
+    ...configs.map((reference) => ({ kind: 'config' as const, reference })),
+  ].filter(({ reference }) => reference.env !== '');
 
 /** Whether the file is the content of a mount: it is copied into a volume, and not mounted itself. */
 export const isContent = ({ mounts }: ContainerSpec, { kind, reference }: ContainerFile): boolean =>

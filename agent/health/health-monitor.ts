@@ -5,7 +5,7 @@ import type { HealthStatus, Task } from '#proto';
 import type { ConcurrencyLimiter } from '../concurrency-limiter.ts';
 import type { ContainerState, Runtime } from '../runtime/port.ts';
 import type { NetworkAttachment } from '../runtime/network-port.ts';
-import { healthPlanOf } from './health-plan.ts';
+import { hasHealthCheck, healthPlanOf } from './health-plan.ts';
 import type { CheckKind, HealthPlan } from './health-plan.ts';
 import { afterCheck, pauseMs, startingHealth } from './health-state.ts';
 import type { NetworkProbe, OpenNetworkProbe } from './probes.ts';
@@ -54,6 +54,10 @@ interface Check {
   readonly port: number;
   /** The container may be recovering its data, which a stop would only start over: it is not unhealthy before a check has passed. */
   readonly mayRecover: boolean;
+  /** It ends when it has passed. */
+  readonly isStartup: boolean;
+  /** When the container was first seen running, by the host's clock. */
+  readonly startedAtMs: number;
 }
 
 /** A check's result; `unknown` if the host could not run it. */
@@ -89,14 +93,24 @@ export class HealthMonitor {
       const { containerName: name, labels } = container;
       if (this.#watched.has(name)) continue;
       const plan = healthPlanOf(labels, this.#kind);
-      if (plan === undefined) continue;
+      const health = task.health.get(name);
+      const isStarting =
+        hasHealthCheck(labels, 'startup') &&
+        (health?.state ?? HealthState.STARTING) === HealthState.STARTING;
+      if (isStarting ? this.#kind === 'readiness' : plan === undefined) continue;
+      const startup = isStarting ? healthPlanOf(labels, 'startup') : undefined;
       const controller = new AbortController();
       this.#watched.set(name, controller);
       const status = task[this.#kind].get(name) ?? startingHealth(this.#host.clock.now());
       const port = Number.parseInt(task.targets[0] ?? '') || portDefault;
       const mayRecover = this.#kind === 'health' && writtenMountsOf(task.task.spec).length > 0;
-      const check = { container, plan, network: task.network, port, mayRecover };
-      this.#repeat(check, status, controller.signal).catch((error: unknown) => {
+      const { startedAtMs } = health ?? status;
+      const common = { container, network: task.network, port, startedAtMs };
+      const checks = [
+        startup && { ...common, plan: startup, mayRecover: false, isStartup: true },
+        plan && { ...common, plan, mayRecover, isStartup: false },
+      ].filter((check) => check !== undefined);
+      this.#run(checks, status, controller.signal).catch((error: unknown) => {
         if (!controller.signal.aborted)
           this.#host.log.error('health checks stopped unexpectedly', {
             container: container.id,
@@ -112,20 +126,51 @@ export class HealthMonitor {
     this.#watched.clear();
   }
 
-  async #repeat(check: Check, first: HealthStatus, signal: AbortSignal): Promise<void> {
+  async #run(checks: readonly Check[], first: HealthStatus, signal: AbortSignal): Promise<void> {
     const { clock } = this.#host;
-    const { plan, container } = check;
+    let status = first;
+    for (const check of checks) {
+      const { plan, container, isStartup, startedAtMs } = check;
+      const { initialDelayMs = 0 } = plan;
+      if (initialDelayMs > 0) {
+        if (this.#kind === 'health' && !isStartup && status.state === HealthState.STARTING) {
+          // The task's controller is still in its call of `watch`.
+          await sleep(clock, 0, signal);
+          status = afterCheck(plan, status, 0, undefined);
+          this.#onChange(container.containerName, status);
+        }
+        const ageMs = Math.max(0, clock.now() - startedAtMs);
+        await sleep(clock, Math.max(0, initialDelayMs - ageMs), signal);
+      }
+      const sinceMs = Math.max(status.startedAtMs, initialDelayMs && startedAtMs + initialDelayMs);
+      status = await this.#repeat(check, status, sinceMs, signal);
+    }
+  }
+
+  /** `sinceMs`: when the first check could run. Resolves to the last status. */
+  async #repeat(
+    check: Check,
+    first: HealthStatus,
+    sinceMs: number,
+    signal: AbortSignal,
+  ): Promise<HealthStatus> {
+    const { clock } = this.#host;
+    const { plan, container, isStartup } = check;
     // Monotonic, so that setting the host's clock does not change the container's age.
-    const startedMs = clock.monotonic() - Math.max(0, clock.now() - first.startedAtMs);
+    const startedMs = clock.monotonic() - Math.max(0, clock.now() - sinceMs);
     const probe = this.#openProbe(check);
     // Closes it even during a check: its network namespace is about to be removed.
     signal.addEventListener('abort', () => probe?.close(), { once: true });
     let status = first;
     let reported = first;
     let reportedMs = Number.NEGATIVE_INFINITY;
+    let successes = 0;
+    const isOver = ({ state }: HealthStatus): boolean =>
+      isStartup ? state !== HealthState.STARTING : state === HealthState.UNHEALTHY;
     try {
-      while (this.#kind === 'readiness' || status.state !== HealthState.UNHEALTHY) {
-        await sleep(clock, pauseMs(plan, status, clock.monotonic() - startedMs), signal);
+      while (this.#kind === 'readiness' || !isOver(status)) {
+        const ageMs = successes > 0 ? Infinity : clock.monotonic() - startedMs;
+        await sleep(clock, pauseMs(plan, status, ageMs), signal);
         const isPaused = (): boolean => this.#host.isPaused(container.pid);
         const wasPaused = isPaused();
         const { beganMs, outcome } = await this.#inSlot(signal, () =>
@@ -134,6 +179,9 @@ export class HealthMonitor {
         signal.throwIfAborted();
         if (outcome === 'unknown' || (outcome !== 'passed' && (wasPaused || isPaused()))) continue;
         const failure = outcome === 'passed' ? undefined : outcome;
+        successes = failure === undefined ? successes + 1 : 0;
+        const isTooFew = successes > 0 && successes < (plan.successes ?? 1);
+        if (isTooFew && status.state !== HealthState.HEALTHY) continue;
         const isSpared = check.mayRecover && status.state === HealthState.STARTING;
         const times = isSpared ? { ...plan, retries: Infinity } : plan;
         status = afterCheck(times, status, beganMs - startedMs, failure);
@@ -147,6 +195,7 @@ export class HealthMonitor {
         reportedMs = clock.monotonic();
         this.#onChange(container.containerName, status);
       }
+      return status;
     } finally {
       probe?.close();
     }
@@ -174,7 +223,7 @@ export class HealthMonitor {
   }
 
   async #check(
-    { container, plan, port }: Check,
+    { container, plan, port, isStartup }: Check,
     probe: NetworkProbe | undefined,
     signal: AbortSignal,
   ): Promise<Outcome> {
@@ -182,7 +231,7 @@ export class HealthMonitor {
     const failed = (output: string, exitCode?: number): HealthFailure =>
       HealthFailure.create({
         atMs: this.#host.clock.now(),
-        output: output.trim().slice(0, outputMax),
+        output: `${isStartup ? '(startup check) ' : ''}${output}`.trim().slice(0, outputMax),
         ...(exitCode === undefined ? {} : { exitCode }),
       });
     const late = `no result after ${timeoutMs / 1_000} s`;

@@ -37,7 +37,19 @@ export interface HealthTimes {
 
 export interface HealthPlan extends HealthTimes {
   readonly test: HealthTest;
+  /** No check runs before the container has this age. */
+  readonly initialDelayMs?: number;
+  /** Passed checks in a row that make a container ready; default 1. */
+  readonly successes?: number;
 }
+
+/** A startup check has no status of its own: it is the first part of the health check. */
+type PlanKind = CheckKind | 'startup';
+
+const thresholdsOf = (spec: HealthCheck | undefined): Partial<HealthPlan> => ({
+  ...(spec?.initialDelayMs ? { initialDelayMs: spec.initialDelayMs } : {}),
+  ...(spec?.successes ? { successes: spec.successes } : {}),
+});
 
 const defaults: HealthTimes = {
   intervalMs: 30_000,
@@ -66,10 +78,11 @@ export function healthPlan(
     startPeriodMs: pick('startPeriodMs'),
     startIntervalMs: pick('startIntervalMs'),
     retries: pick('retries'),
+    ...thresholdsOf(spec),
   };
 }
 
-/** The same for the readiness check, which images cannot define. */
+/** The same for readiness and startup checks, which images cannot define. */
 export function readinessPlan(
   spec: HealthCheck | undefined,
   { shell = [] }: Pick<ImageConfig, 'shell'>,
@@ -83,6 +96,7 @@ export function readinessPlan(
     startPeriodMs: 0,
     startIntervalMs: readinessDefaults.startIntervalMs,
     retries: spec?.retries || readinessDefaults.retries,
+    ...thresholdsOf(spec),
   };
 }
 
@@ -117,7 +131,8 @@ function testOf(
 
 /* A containerd label holds at most 4,096 bytes, so the plan is split across several. */
 
-const labelPrefixes: Readonly<Record<CheckKind, string>> = {
+const labelPrefixes: Readonly<Record<PlanKind, string>> = {
+  startup: 'tessera.startup.',
   health: 'tessera.health.',
   readiness: 'tessera.readiness.',
 };
@@ -125,18 +140,18 @@ const labelBytesMax = 4_000;
 
 type Labels = ContainerState['labels'];
 
-export function healthLabels(plan: HealthPlan | undefined, kind: CheckKind = 'health'): Labels {
+export function healthLabels(plan: HealthPlan | undefined, kind: PlanKind = 'health'): Labels {
   if (plan === undefined) return {};
   const text = Buffer.from(JSON.stringify(plan)).toString('base64');
   const parts = text.match(new RegExp(`.{1,${labelBytesMax}}`, 'g')) ?? [];
   return Object.fromEntries(parts.map((part, index) => [`${labelPrefixes[kind]}${index}`, part]));
 }
 
-export const hasHealthCheck = (labels: Labels, kind: CheckKind = 'health'): boolean =>
+export const hasHealthCheck = (labels: Labels, kind: PlanKind = 'health'): boolean =>
   `${labelPrefixes[kind]}0` in labels;
 
 /** Undefined without a check. */
-export function healthPlanOf(labels: Labels, kind: CheckKind = 'health'): HealthPlan | undefined {
+export function healthPlanOf(labels: Labels, kind: PlanKind = 'health'): HealthPlan | undefined {
   if (!hasHealthCheck(labels, kind)) return undefined;
   let text = '';
   for (let index = 0; ; index++) {

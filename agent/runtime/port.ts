@@ -128,6 +128,8 @@ export interface ContainerPlan {
   readonly image: string;
   readonly args: readonly string[];
   readonly env: readonly string[];
+  /** Set if `args` and `env` may have secrets, which the runtime then writes only to this file in memory. */
+  readonly specPath?: string;
   readonly workingDirectory: string;
   readonly user: string;
   readonly groups: readonly string[];

@@ -8,7 +8,7 @@ import type { ContainerMount, ContainerPlan, ImageConfig } from '../runtime/port
 import { startAttemptLabels, stopPolicy, stopPolicyLabels } from './container-labels.ts';
 import { resourceEnv, resourceLabels } from './generic-resources.ts';
 import type { HeldResources } from './generic-resources.ts';
-import { containerId, containersOf } from './task-spec.ts';
+import { containerId, containersOf, specKeyOf, userOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 
 const searchPathDefault = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -31,7 +31,8 @@ export interface ContainerPlanInput {
 export function containerPlan(input: ContainerPlanInput): ContainerPlan {
   const { task, container, image } = input;
   const { spec } = container;
-  const limits = task.spec?.resources?.limits;
+  const resources = spec.resources ?? task.spec?.resources;
+  const specPath = input.files.payloadPaths.get(specKeyOf(container.name));
   return {
     id: containerId(task.id, container.name),
     taskId: task.id,
@@ -40,7 +41,7 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     args: argsOf(input),
     env: envOf(input),
     workingDirectory: orElse(spec.workingDirectory, orElse(image.workingDirectory, '/')),
-    user: orElse(spec.user, image.user),
+    user: userOf(spec, image.user),
     groups:
       task.spec?.fsGroup === undefined ? spec.groups : [...spec.groups, `${task.spec.fsGroup}`],
     isPidShared: task.spec?.isPidShared === true,
@@ -58,9 +59,10 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     tty: spec.tty,
     isAttached: spec.isAttached,
     sysctls: spec.sysctls,
-    limits,
-    reservations: task.spec?.resources?.reservations,
-    memorySwapBytes: task.spec?.resources?.memorySwapBytes,
+    limits: resources?.limits,
+    reservations: resources?.reservations,
+    memorySwapBytes: resources?.memorySwapBytes,
+    ...(specPath === undefined ? {} : { specPath }),
     networkNamespacePath: input.networkNamespacePath,
     labels: labelsOf(input),
   };
@@ -133,11 +135,12 @@ function labelsOf(input: ContainerPlanInput): Record<string, string> {
 }
 
 const checkLabels = (
-  { health, readiness }: ContainerSpec,
+  { health, readiness, startup }: ContainerSpec,
   image: ImageConfig,
 ): Readonly<Record<string, string>> => ({
   ...healthLabels(healthPlan(health, image)),
   ...healthLabels(readinessPlan(readiness, image), 'readiness'),
+  ...healthLabels(readinessPlan(startup, image), 'startup'),
 });
 
 const isReserved = (key: string): boolean =>

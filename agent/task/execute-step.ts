@@ -3,17 +3,18 @@ import { ClusterError, messageOf } from '#lib';
 import type { ErrorCode } from '#lib';
 import { askingContainers, forbiddenOn, PublishMode, TaskState } from '#proto';
 import { fillValidTemplates, hasTemplates } from '#spec/template/task-templates';
-import type { NodeDescription, Task, TaskSpec } from '#proto';
+import type { TaskFacts } from '#spec/template/task-templates';
+import type { Task, TaskSpec } from '#proto';
 import type { ListeningSockets, NetworkRequest } from '../runtime/network-port.ts';
 import type { ContainerState } from '../runtime/port.ts';
 import { releaseLogs } from './release-logs.ts';
 import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
-import { contentOf, payloadFilesOf } from './payload-files-of.ts';
+import { contentOf, payloadFilesOf, withPayloadVariables } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
 import { postStartMs, runPostStart, runPreStop } from './run-hooks.ts';
 import { prepareStartMounts } from './start-mounts.ts';
 import type { HostStep } from './steps.ts';
-import { containerId, containersOf, factsOf } from './task-spec.ts';
+import { containerId, containersOf, factsOf, userOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 import type { TaskHost } from './task-host.ts';
 import type { PortCheck, TaskRecord } from './task-record.ts';
@@ -62,7 +63,9 @@ export async function executeStep(
     case 'volumes':
       return prepareVolumes(host, record, signal);
     case 'attach':
-      return attach(host, record, signal);
+      await attach(host, record, signal);
+      // Only now is its address known.
+      return expandTemplates(host, record);
     case 'files':
       record.files = await host.files.prepareTask({
         taskId,
@@ -71,7 +74,7 @@ export async function executeStep(
         gateways: host.gatewaysOf(record.task),
         dns: record.task.spec?.dns,
         hosts: record.task.spec?.hosts ?? [],
-        payloads: await payloadFilesOf(host, record.resolvedTask),
+        payloads: await payloadFilesOf(host, record),
       });
       return;
     case 'create':
@@ -140,18 +143,22 @@ async function requireAllowed(host: TaskHost, spec: TaskSpec | undefined): Promi
 }
 
 async function resolveSpec(host: TaskHost, record: TaskRecord): Promise<void> {
-  const { task } = record;
-  if (record.resolvedSpec !== undefined || task.spec === undefined || !hasTemplates(task.spec))
-    return;
-  record.resolvedSpec = specOnNode(task, task.spec, await host.describe());
+  if (record.resolvedSpec === undefined) await expandTemplates(host, record);
+}
+
+async function expandTemplates(host: TaskHost, record: TaskRecord): Promise<void> {
+  const { task, network } = record;
+  if (task.spec === undefined || !hasTemplates(task.spec)) return;
+  const facts = factsOf(task, await host.describe(), host.nodeAddress, network);
+  record.resolvedSpec = specOnNode(task.spec, facts);
 }
 
 /** A host name that the kernel accepts, and that is one word in /etc/hosts. */
 const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/;
 
 /** The spec with its templates expanded. INVALID_SPEC for a template that fails. */
-function specOnNode(task: Task, spec: TaskSpec, node: NodeDescription): TaskSpec {
-  const filled = fillValidTemplates(spec, factsOf(task, node));
+function specOnNode(spec: TaskSpec, facts: TaskFacts): TaskSpec {
+  const filled = fillValidTemplates(spec, facts);
   if (filled.hostname === spec.hostname || hostnamePattern.test(filled.hostname)) return filled;
   throw new ClusterError(
     'INVALID_SPEC',
@@ -250,7 +257,7 @@ async function withFiles(
   const content = contentOf(host, container, mount);
   if (content !== undefined) {
     const { image } = container;
-    const user = container.user || (images.get(image)?.user ?? '');
+    const user = userOf(container, images.get(image)?.user ?? '');
     const copy = { image, user, target: mount.target, path, content, isWriter: !mount.isReadOnly };
     if (!(await host.runtime.copyContent(copy, signal)))
       host.log.info('files not copied: containers have changed the volume', {
@@ -349,10 +356,12 @@ async function create(
   const image = record.images.get(container.spec.image);
   if (image === undefined || files === undefined || network === undefined)
     throw new ClusterError('INTERNAL', `task ${task.id} is not prepared`);
+  const resolved = containersOf(task).find(({ name }) => name === container.name) ?? container;
+  const spec = await withPayloadVariables(host, record, resolved.spec);
   record.held ??= host.takeResources(task);
   const plan = containerPlan({
     task,
-    container: containersOf(task).find(({ name }) => name === container.name) ?? container,
+    container: { ...resolved, spec },
     image,
     volumes: record.volumes,
     files,

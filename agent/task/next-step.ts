@@ -220,10 +220,11 @@ const isComplete = ({ containers: states }: TaskView, all: readonly TaskContaine
 
 /** Whether it has a check that has not passed yet. */
 const hasOpenCheck = (view: TaskView, state: ContainerState): boolean =>
-  (['health', 'readiness'] as const).some(
+  (['startup', 'health', 'readiness'] as const).some(
     (kind) =>
       hasHealthCheck(state.labels, kind) &&
-      view[kind].get(state.containerName)?.state !== HealthState.HEALTHY,
+      view[kind === 'startup' ? 'health' : kind].get(state.containerName)?.state !==
+        HealthState.HEALTHY,
   );
 
 /** True until too many readiness checks have failed in a row. */

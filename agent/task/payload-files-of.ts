@@ -1,29 +1,53 @@
 import { ClusterError } from '#lib';
-import { filesOf } from '#proto';
+import { filesOf, payloadVariablesOf } from '#proto';
 import { fillFile } from '#spec/template/task-templates';
-import type { ContainerFile, ContainerSpec, Mount, Payload, Task } from '#proto';
+import type { ContainerSpec, Mount, Payload, UsedPayload } from '#proto';
 import type { PayloadFile } from '../host/payload-files.ts';
 import type { TaskHost } from './task-host.ts';
-import { containersOf, factsOf } from './task-spec.ts';
+import type { TaskView } from './task-record.ts';
+import { containersOf, factsOf, specKeyOf } from './task-spec.ts';
+import { variableValue, withVariables } from './variables.ts';
 
 const modeDefault = 0o444;
 
-type Host = Pick<TaskHost, 'payload' | 'describe'>;
+type Host = Pick<TaskHost, 'payload' | 'describe' | 'nodeAddress'>;
+type View = Pick<TaskView, 'resolvedTask' | 'network'>;
 
 /**
  * The secrets and configs of all containers, with templates expanded. UNAVAILABLE, which is retried, while the managers
  * have not sent one; INVALID_SPEC for a template that fails.
  */
-export async function payloadFilesOf(host: Host, task: Task): Promise<readonly PayloadFile[]> {
+export async function payloadFilesOf(host: Host, view: View): Promise<readonly PayloadFile[]> {
   const files: PayloadFile[] = [];
-  for (const { name: container, spec } of containersOf(task))
+  for (const { name: container, spec } of containersOf(view.resolvedTask)) {
     for (const file of filesOf(spec)) {
       const { uid, gid, mode = modeDefault } = file.reference;
-      const payload = payloadOf(host, file);
-      const data = payload.isTemplate ? await filled(host, task, spec, file) : payload.data;
+      const data = await dataOf(host, view, spec, file);
       files.push({ key: `${container}/${file.path}`, data, uid, gid, mode });
     }
+    // The runtime fills it.
+    if (payloadVariablesOf(spec).length > 0)
+      files.push({
+        key: specKeyOf(container),
+        data: new Uint8Array(0),
+        uid: 0,
+        gid: 0,
+        mode: 0o600,
+      });
+  }
   return files;
+}
+
+/** The spec with the data of its secrets and configs in the environment. Fails as above. */
+export async function withPayloadVariables(
+  host: Host,
+  view: View,
+  spec: ContainerSpec,
+): Promise<ContainerSpec> {
+  const values = new Map<string, string>();
+  for (const used of payloadVariablesOf(spec))
+    values.set(used.reference.env, variableValue(used, await dataOf(host, view, spec, used)));
+  return withVariables(spec, values);
 }
 
 /** The encoded `MountContent` of a mount; undefined if it has none. UNAVAILABLE as above. */
@@ -38,7 +62,7 @@ export function contentOf(
   return file && payloadOf(host, file).data;
 }
 
-function payloadOf(host: Host, { kind, reference }: ContainerFile): Payload {
+function payloadOf(host: Host, { kind, reference }: UsedPayload): Payload {
   const payload = host.payload(reference.source);
   if (payload !== undefined) return payload;
   throw new ClusterError('UNAVAILABLE', `waiting for ${kind} ${reference.name} from a manager`);
@@ -46,14 +70,16 @@ function payloadOf(host: Host, { kind, reference }: ContainerFile): Payload {
 
 const textOf = ({ data }: Payload): string => Buffer.from(data).toString();
 
-async function filled(
+async function dataOf(
   host: Host,
-  task: Task,
+  { resolvedTask, network }: View,
   spec: ContainerSpec,
-  file: ContainerFile,
+  file: UsedPayload,
 ): Promise<Uint8Array> {
-  const all = filesOf(spec);
-  const find = (kind: ContainerFile['kind']) => (name: string) => {
+  const payload = payloadOf(host, file);
+  if (!payload.isTemplate) return payload.data;
+  const all = [...filesOf(spec), ...payloadVariablesOf(spec)];
+  const find = (kind: UsedPayload['kind']) => (name: string) => {
     const found =
       all.find(
         (one) => one.kind === kind && (one.reference.target || one.reference.name) === name,
@@ -62,8 +88,8 @@ async function filled(
   };
   const env = (name: string): string | undefined =>
     spec.env.find((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1);
-  const facts = factsOf(task, await host.describe());
+  const facts = factsOf(resolvedTask, await host.describe(), host.nodeAddress, network);
   const sources = { secret: find('secret'), config: find('config'), env };
-  const text = fillFile(textOf(payloadOf(host, file)), file.reference.name, facts, sources);
+  const text = fillFile(textOf(payload), file.reference.name, facts, sources);
   return Buffer.from(text);
 }

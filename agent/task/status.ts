@@ -1,6 +1,10 @@
 /** Builds task statuses. Pure. */
 import type { ContainerStatus, HealthStatus, TaskState, TaskStatus } from '#proto';
-import { ContainerStatus as ContainerStatusMessage, TaskStatus as TaskStatusMessage } from '#proto';
+import {
+  ContainerStatus as ContainerStatusMessage,
+  TaskStatus as TaskStatusMessage,
+  resourcesOf,
+} from '#proto';
 import { containerId, containersOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 import type { TaskView } from './task-record.ts';
@@ -113,13 +117,13 @@ export function exitText(view: TaskView, container: TaskContainer): string {
       : containersOf(view.task).length > 1
         ? `container ${container.name}: `
         : '';
-  const memory = state?.isOutOfMemory === true ? `: ${memoryText(view)}` : '';
+  const memory = state?.isOutOfMemory === true ? `: ${memoryText(view, container)}` : '';
   const exit =
     state?.exitCode === 0 ? 'exited too early' : `non-zero exit (${state?.exitCode ?? -1})`;
   return `${prefix}${exit}${memory}`;
 }
 
-function memoryText({ task }: TaskView): string {
-  const limit = task.spec?.resources?.limits?.memoryBytes ?? 0;
+function memoryText({ task }: TaskView, { name }: TaskContainer): string {
+  const limit = resourcesOf(task.spec, name)?.limits?.memoryBytes ?? 0;
   return limit === 0 ? 'out of memory' : `out of memory (limit ${Math.round(limit / 2 ** 20)} MiB)`;
 }

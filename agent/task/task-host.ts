@@ -23,6 +23,8 @@ export interface TaskHost extends HealthHost {
   readonly log: Logger;
   /** A secret or config; undefined if the managers have not sent it. */
   payload(id: string): Payload | undefined;
+  /** The address that this node advertises. */
+  readonly nodeAddress: string;
   /** This node, and what it allows tasks to do. */
   describe(): Promise<NodeDescription>;
   /** Resolves when the current statuses are on disk. */

@@ -2,6 +2,7 @@
 import { ContainerSpec, Task, TaskSpec, TaskState, TaskStatus } from '#proto';
 import type { ImageDigest, NodeDescription } from '#proto';
 import type { TaskFacts } from '#spec/template/task-templates';
+import type { NetworkAttachment } from '../runtime/network-port.ts';
 import type { ContainerState } from '../runtime/port.ts';
 
 export interface TaskContainer {
@@ -16,6 +17,14 @@ export interface TaskContainer {
 
 export function containerName(spec: ContainerSpec): string {
   return spec.name === '' ? 'main' : spec.name;
+}
+
+/** The key of the payload file that holds the container's OCI spec, if that has secrets. */
+export const specKeyOf = (containerName: string): string => `${containerName}/spec`;
+
+/** The spec's user, else the image's. */
+export function userOf({ user }: ContainerSpec, imageUser: string): string {
+  return user.startsWith(':') ? imageUser.replace(/:.*/, '') + user : user || imageUser;
 }
 
 /** `<task id>.<container name>`: the same on every attempt, which makes the steps idempotent. */
@@ -48,8 +57,15 @@ function withDigest(spec: ContainerSpec, digests: readonly ImageDigest[]): Conta
 }
 
 /** The task's data that is available to templates. */
-export function factsOf(task: Task, node: NodeDescription): TaskFacts {
+export function factsOf(
+  task: Task,
+  node: NodeDescription,
+  nodeAddress: string,
+  network: NetworkAttachment | undefined,
+): TaskFacts {
   return {
+    nodeAddress,
+    taskAddress: network?.namespacePath === '' ? nodeAddress : (network?.address ?? ''),
     serviceId: task.serviceId,
     serviceName: task.serviceName,
     serviceLabels: task.labels,

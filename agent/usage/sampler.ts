@@ -4,7 +4,7 @@
  */
 import { messageOf, sleep, withDeadline } from '#lib';
 import type { Basics, Ms } from '#lib';
-import { RecentUsage, UsageState, fineUsage } from '#proto';
+import { RecentUsage, UsageState, fineUsage, resourcesOf } from '#proto';
 import type { NodeUsage, Task, WorkReadUsage } from '#proto';
 import { StateSaver } from '../host/state-saver.ts';
 import type { AgentStorage } from '../host/storage-port.ts';
@@ -105,14 +105,14 @@ export class UsageSampler {
   }
 
   /** Counts kills for lack of memory as they happen: the task may not have lived to be sampled. */
-  exited(task: Task, { id, exitedAtMs, isOutOfMemory }: ContainerState): void {
+  exited(task: Task, { id, containerName, exitedAtMs, isOutOfMemory }: ContainerState): void {
     const key = `${id}/${exitedAtMs}`;
     if (isOutOfMemory !== true || this.#knownKills.has(key)) return;
     this.#knownKills.add(key);
     if (this.#knownKills.size > knownKillsMax)
       this.#knownKills.delete(this.#knownKills.values().next().value ?? '');
     const totals = this.#totalsOf(task.serviceId);
-    const limitBytes = task.spec?.resources?.limits?.memoryBytes ?? 0;
+    const limitBytes = resourcesOf(task.spec, containerName)?.limits?.memoryBytes ?? 0;
     totals.oomKills++;
     totals.oomLimitBytes = Math.max(totals.oomLimitBytes, limitBytes);
   }

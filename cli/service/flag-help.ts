@@ -7,6 +7,8 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '-u, --user <user>': 'user name or UID, optionally with a group: USER[:GROUP]',
   '--hostname <name>': 'container hostname',
   '-t, --tty': 'allocate a pseudo-TTY',
+  '--expand-env':
+    'replace $(NAME) in variables, entrypoint and arguments with the value of that variable, also of a secret',
   '--read-only': "mount the container's root filesystem as read-only",
   '--stop-signal <signal>':
     "signal to stop the container (default: the image's stop signal, or SIGTERM)",
@@ -26,6 +28,8 @@ export const settingHelp: Readonly<Record<string, string>> = {
     'check health with the standard gRPC health service, e.g. 50051 or 50051/shop.Cart',
   '--health-interval <duration>': 'time between health checks (default 30s)',
   '--health-timeout <duration>': 'maximum time to allow one health check to run (default 30s)',
+  '--health-initial-delay <duration>':
+    'time before the first health check, in which the container counts as healthy (default 0s)',
   '--health-start-period <duration>':
     'start period during which failed checks are not counted (default 0s)',
   '--health-start-interval <duration>': 'time between checks during the start period (default 5s)',
@@ -39,8 +43,20 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--ready-grpc <port[/service]>': 'check readiness with the standard gRPC health service',
   '--ready-interval <duration>': 'time between readiness checks (default 5s)',
   '--ready-timeout <duration>': 'maximum time to allow one readiness check to run (default 5s)',
+  '--ready-initial-delay <duration>': 'time before the first readiness check (default 0s)',
   '--ready-retries <n>':
     'consecutive failures before a task stops receiving connections (default 3)',
+  '--ready-successes <n>': 'consecutive successes before a task receives connections (default 1)',
+  '--startup-cmd <command>':
+    'shell command that must succeed once in the container before health and readiness checks begin',
+  '--startup-http <[port]/path>': 'check the start with an HTTP request, e.g. 8080/started',
+  '--startup-https <[port]/path>': 'check the start with an HTTPS request',
+  '--startup-tcp <port>': 'check the start with a TCP connection to this port',
+  '--startup-grpc <port[/service]>': 'check the start with the standard gRPC health service',
+  '--startup-interval <duration>': 'time between startup checks (default 5s)',
+  '--startup-timeout <duration>': 'maximum time to allow one startup check to run (default 5s)',
+  '--startup-initial-delay <duration>': 'time before the first startup check (default 0s)',
+  '--startup-retries <n>': 'failed startup checks before a task is replaced (default 3)',
   '--endpoint-mode <mode>': 'endpoint mode: vip or dnsrr (default vip)',
   '--session-affinity <duration>':
     'how long to keep routing a client to the same task; 0 = off (default 0)',
@@ -179,7 +195,7 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'set a security option',
     add: 'add or update a security option',
     details:
-      ': no-new-privileges, seccomp=unconfined, apparmor=PROFILE|unconfined or systempaths=unconfined',
+      ': no-new-privileges, non-root, seccomp=unconfined, apparmor=PROFILE|unconfined or systempaths=unconfined',
     remove: 'remove a security option by its name',
     key: '<name>',
   },
@@ -204,6 +220,13 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     remove: 'remove a header of the HTTP readiness check',
     key: '<name>',
   },
+  '--startup-header <name: value>': {
+    create: 'send a header with the HTTP startup check',
+    add: 'add or update a header of the HTTP startup check',
+    details: ", e.g. 'Host: shop.example'",
+    remove: 'remove a header of the HTTP startup check',
+    key: '<name>',
+  },
   '--mount <mount>': {
     create: 'attach a volume, cluster, scratch, bind or tmpfs mount',
     add: 'add or update a volume, cluster, scratch, bind or tmpfs mount',
@@ -216,14 +239,14 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'mount a secret as a file',
     add: 'add or update a secret',
     details:
-      ': NAME (mounted at /run/secrets/NAME) or source=NAME,target=PATH; other fields are uid, gid, mode (default 0444)',
+      ': NAME (mounted at /run/secrets/NAME) or source=NAME,target=PATH; other fields are uid, gid, mode (default 0444); source=NAME,env=VARIABLE sets a variable instead',
     remove: 'remove a secret',
   },
   '--config <config>': {
     create: 'mount a config as a file',
     add: 'add or update a config',
     details:
-      ': NAME (mounted at /NAME) or source=NAME,target=PATH; other fields are uid, gid, mode (default 0444)',
+      ': NAME (mounted at /NAME) or source=NAME,target=PATH; other fields are uid, gid, mode (default 0444); source=NAME,env=VARIABLE sets a variable instead',
     remove: 'remove a config',
   },
   '-p, --publish <port>': {

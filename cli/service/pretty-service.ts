@@ -1,6 +1,6 @@
 /** The output of `service inspect --pretty`, in docker's order. */
 import { humanMemory } from '#lib';
-import { FailureActionNames, MountKindNames, filesOf } from '#proto';
+import { FailureActionNames, MountKindNames, filesOf, payloadVariablesOf } from '#proto';
 import { RestartConditionNames, UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
 import type {
   ContainerSpec,
@@ -62,11 +62,15 @@ function containerSection(service: Service): string[] {
       ['Command', container.command.join(' ')],
       ['Args', container.args.join(' ')],
       ['Env', container.env.join(' ')],
+      ['Expand env', container.expandsVariables ? 'yes' : ''],
       ['Dir', container.workingDirectory],
       ['User', container.user],
       ['Read-only', container.isReadOnly ? 'yes' : ''],
       ['Capabilities', capabilities(container.capabilityAdd, container.capabilityDrop)],
       ...runtimeLines(container),
+      ...resourceLines('Reserved', container.resources?.reservations),
+      ...resourceLines('Limit', container.resources?.limits),
+      ['Startup check', healthWord(container.startup)],
       ['Health check', healthWord(container.health)],
       ['Readiness check', healthWord(container.readiness)],
       ...container.postStart.map(({ command }): Line => ['Post-start hook', command.join(' ')]),
@@ -86,6 +90,9 @@ function containerSection(service: Service): string[] {
             `${mount.content === '' ? '' : `, files from secret ${mount.content}`}${mount.isShared ? ', shared' : ''})`,
         ],
       ),
+      ...payloadVariablesOf(container).map(
+        ({ kind, reference }): Line => [titleCase(kind), `$${reference.env} (${reference.name})`],
+      ),
       ...filesOf(container).map(
         ({ kind, reference, path }): Line => [titleCase(kind), `${path} (${reference.name})`],
       ),
@@ -95,11 +102,18 @@ function containerSection(service: Service): string[] {
 
 function healthWord(health: HealthCheck | undefined): string {
   if (health === undefined) return '';
-  const { test, intervalMs, timeoutMs, startPeriodMs, startIntervalMs, retries } = health;
-  const times = Object.entries({ intervalMs, timeoutMs, startPeriodMs, startIntervalMs }).flatMap(
-    ([name, ms]) => (ms ? [`${timeWords[name]} ${shortDuration(ms)}`] : []),
+  const { test, intervalMs, timeoutMs, startPeriodMs, startIntervalMs } = health;
+  const { initialDelayMs, retries, successes } = health;
+  const times = Object.entries({
+    intervalMs,
+    timeoutMs,
+    startPeriodMs,
+    startIntervalMs,
+    initialDelayMs,
+  }).flatMap(([name, ms]) => (ms ? [`${timeWords[name]} ${shortDuration(ms)}`] : []));
+  const count = Object.entries({ retries, successes }).flatMap(([name, n]) =>
+    n ? [`${name} ${n}`] : [],
   );
-  const count = retries ? [`retries ${retries}`] : [];
   return [testWord(test), ...times, ...count].join(', ');
 }
 
@@ -108,6 +122,7 @@ const timeWords: Readonly<Record<string, string>> = {
   timeoutMs: 'timeout',
   startPeriodMs: 'start period',
   startIntervalMs: 'start interval',
+  initialDelayMs: 'initial delay',
 };
 
 function testWord(test: HealthCheck['test']): string {
@@ -131,6 +146,7 @@ function runtimeLines(container: ContainerSpec): readonly Line[] {
   const { security, ulimits, devices, oomScoreAdj } = container;
   const options = [
     security?.noNewPrivileges === true ? 'no-new-privileges' : '',
+    security?.isNonRoot === true ? 'non-root' : '',
     security?.isSeccompUnconfined === true ? 'seccomp=unconfined' : '',
     security?.apparmorProfile ? `apparmor=${security.apparmorProfile}` : '',
     security?.areSystemPathsUnconfined === true ? 'systempaths=unconfined' : '',

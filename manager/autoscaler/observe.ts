@@ -1,6 +1,6 @@
 /** Turns a service, its tasks and their measurements into the input of a decision. Pure. */
 import type { Ms } from '#lib';
-import { AutoscaleSpec, HealthState, TaskState, UpdateState } from '#proto';
+import { AutoscaleSpec, HealthState, TaskState, UpdateState, reservationsOf } from '#proto';
 import { mountText, replicasOf } from '#proto';
 import type { Service, Task } from '#proto';
 import { stackLabel } from '#scheduler';
@@ -67,7 +67,7 @@ function usesOf(
   { samples, nowMs }: Measurements,
 ): readonly TaskUse[] {
   const uses = tasks.map((task): TaskUse => {
-    const reservation = task.spec?.resources?.reservations?.[field] ?? 0;
+    const reservation = reservationsOf(task.spec)?.[field] ?? 0;
     const startedAtMs = pastTime(task.status?.runningAtMs ?? 0, nowMs);
     const isNew = task.restartCount > 0 || isFromUpdate(service, task);
     if (stateOf(task) !== TaskState.RUNNING || (isNew && nowMs - startedAtMs < warmUpMs))
@@ -84,7 +84,7 @@ function usesOf(
       },
     };
   });
-  const reservation = service.spec?.task?.resources?.reservations?.[field] ?? 0;
+  const reservation = reservationsOf(service.spec?.task)?.[field] ?? 0;
   while (uses.length < replicasOf(service)) uses.push({ ...pending, reservation });
   return uses;
 }

@@ -1,5 +1,5 @@
 /** How much of the cluster one stack may take without the host permission. Pure. */
-import { replicasMaxOf } from '#proto';
+import { replicasMaxOf, reservationsOf } from '#proto';
 import type { Resources, Service } from '#proto';
 import { limits } from '#spec/validation';
 import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../store/types.ts';
@@ -60,7 +60,7 @@ function amountsOf(tx: ReadTransaction, table: Counted, object: AnyObject | unde
     // The number of nodes is not the deployer's choice.
     ['tasks', isGlobal(service) ? 1 : tasks],
     ['published ports', service.spec?.endpoint?.ports.length ?? 0],
-    ...resourceAmounts(service.spec?.task?.resources?.reservations, tasks),
+    ...resourceAmounts(reservationsOf(service.spec?.task), tasks),
   ]);
 }
 

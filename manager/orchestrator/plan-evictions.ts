@@ -1,6 +1,6 @@
 /** Decides which tasks must leave a node in its current state. Pure. */
 import type { Ms } from '#lib';
-import { NodeState } from '#proto';
+import { NodeState, reservationsOf } from '#proto';
 import type { Node, Resources, Service, Task } from '#proto';
 import { nodeSatisfies, taskEvictionDeadline, taintText } from '#scheduler';
 import type { EvictionDeadline } from '#scheduler';
@@ -61,7 +61,7 @@ function overcommitted(reserved: ReadonlyMap<string, number>, node: Node): Reado
 function excessTasks(tasks: readonly Task[], node: Node): readonly Task[] {
   const demands = tasks.map((task) => ({
     task,
-    asks: amounts(task.spec?.resources?.reservations),
+    asks: amounts(reservationsOf(task.spec)),
   }));
   const reserved = new Map<string, number>();
   for (const { asks } of demands)

@@ -1,6 +1,6 @@
 /** Sums up the tasks of a service or a node, over several turns of the event loop: pass an immutable image. */
 import type { Pacer } from '#lib';
-import { NodeState, NodeSummary, ServiceSummary, TaskState } from '#proto';
+import { NodeState, NodeSummary, ServiceSummary, TaskState, reservationsOf } from '#proto';
 import type { Service, Task } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { TaskComparer } from '../tasks/task-comparer.ts';
@@ -62,7 +62,7 @@ export async function summariseNode(
   for (const task of image.tasksOfNode(id)) {
     if (pacer.shouldYield()) await pacer.yield(signal);
     if (!isOnNode(task)) continue;
-    const reserved = task.spec?.resources?.reservations;
+    const reserved = reservationsOf(task.spec);
     sums.tasks++;
     if (isRunning(task)) sums.running++;
     sums.reservedCpuNano += reserved?.cpuNano ?? 0;

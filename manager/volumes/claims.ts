@@ -6,6 +6,8 @@ import type { ReadTransaction } from '../store/types.ts';
 
 /** A slot that no service has: it marks where the number stands in a name. */
 const markSlot = 918_273_645;
+/** As `.Task.Slot` and as `.Task.Index`. */
+const marks = new RegExp(`${markSlot}|${markSlot - 1}`, 'g');
 
 /** The slot whose task mounts the cluster volume under `spec`, even beyond the replica count; undefined = none. */
 export function slotMounting(
@@ -17,11 +19,17 @@ export function slotMounting(
   const wanted = name.toLowerCase();
   const task = { serviceId, serviceName: spec.name, labels: spec.labels, spec: spec.task };
   for (const marked of clusterVolumesOf({ ...task, slot: markSlot })) {
-    const parts = marked.toLowerCase().split(String(markSlot));
-    if (parts.length === 1 && parts[0] === wanted) return 1;
-    const digits = (wanted.length - parts.join('').length) / (parts.length - 1);
-    const slot = Number(wanted.slice(parts[0]?.length).slice(0, digits));
-    if (Number.isInteger(slot) && slot > 0 && parts.join(String(slot)) === wanted) return slot;
+    const pattern = marked.toLowerCase();
+    if (pattern === wanted) return 1;
+    const first = pattern.match(marks);
+    const digits = /^\d{1,9}/.exec(wanted.slice(pattern.search(marks)))?.[0];
+    if (first === null || digits === undefined) continue;
+    // The name may go on with digits of its own.
+    for (let length = 1; length <= digits.length; length++) {
+      const slot = Number(digits.slice(0, length)) + markSlot - Number(first[0]);
+      const own = pattern.replace(marks, (mark) => String(slot + Number(mark) - markSlot));
+      if (slot > 0 && own === wanted) return slot;
+    }
   }
   return undefined;
 }

@@ -209,7 +209,11 @@ function amountText(name: string, amount: number): string {
 }
 
 function lower({ name, need, have }: Shortage, { task }: RemedyTarget): readonly Remedy[] {
-  const left = lowered(name, have);
+  const { cpuNano = 0, memoryBytes = 0, pids = 0 } = task.spec?.resources?.reservations ?? {};
+  // The flags do not change what other containers reserve.
+  const own =
+    new Map(Object.entries({ cpu: cpuNano, memory: memoryBytes, pids })).get(name) ?? need;
+  const left = lowered(name, have - (need - own));
   if (left <= 0) return [];
   const isGeneric = !['cpu', 'memory', 'pids'].includes(name);
   const to = amountText(name, left);
@@ -217,7 +221,7 @@ function lower({ name, need, have }: Shortage, { task }: RemedyTarget): readonly
     {
       text: isGeneric
         ? `lower --generic-resource ${name} from ${need} to ${to}`
-        : `lower --reserve-${name} from ${amountText(name, need)} to ${to}`,
+        : `lower --reserve-${name} from ${amountText(name, own)} to ${to}`,
       command: onService(
         task,
         isGeneric

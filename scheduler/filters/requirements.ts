@@ -1,5 +1,11 @@
 /** What the tasks of one service version require of a node, compiled once for all nodes. */
-import { HostProblemImpact, MountKind, askingContainers, hasContentMounts } from '#proto';
+import {
+  HostProblemImpact,
+  MountKind,
+  askingContainers,
+  hasContentMounts,
+  payloadVariablesOf,
+} from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration } from '#proto';
 import { knownConstraints } from './constraint.ts';
@@ -67,7 +73,7 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
-  if (hasVersion5Mounts(spec)) return 5;
+  if (hasVersion5Mounts(spec) || hasNewProcessOptions(spec)) return 5;
   if (hasContentMounts(spec)) return 3;
   const isNew =
     spec.isAtMostOne || [...spec.containers, ...spec.initContainers].some(needsVersion1);
@@ -80,6 +86,30 @@ const hasVersion5Mounts = (spec: TaskSpec): boolean =>
   [...spec.containers, ...spec.initContainers].some(({ mounts }) =>
     mounts.some(({ kind, subpath }) => kind === MountKind.SCRATCH || subpath !== ''),
   );
+
+/** An older agent would leave a template with one of these fields unexpanded. */
+const newTemplateField = /\{\{[^}]*\.(?:Task\.(?:Index|Address)|Node\.Address)\b/;
+
+function hasNewProcessOptions({ hostname, containers, initContainers }: TaskSpec): boolean {
+  const isNew = (container: ContainerSpec): boolean => {
+    const { env, mounts, postStart, preStop, health, readiness } = container;
+    const templates = [
+      ...[{ env }, ...postStart, ...preStop].flatMap((one) => one.env),
+      ...mounts.flatMap(({ source, target }) => [source, target]),
+    ];
+    return (
+      payloadVariablesOf(container).length > 0 ||
+      container.expandsVariables ||
+      container.startup !== undefined ||
+      container.resources !== undefined ||
+      container.security?.isNonRoot === true ||
+      container.user.startsWith(':') ||
+      [health, readiness].some((check) => check?.initialDelayMs || check?.successes) ||
+      templates.some((text) => newTemplateField.test(text))
+    );
+  };
+  return newTemplateField.test(hostname) || containers.some(isNew) || initContainers.some(isNew);
+}
 
 function needsVersion1(container: ContainerSpec): boolean {
   const { secrets, configs, health, readiness, mounts, isSidecar } = container;

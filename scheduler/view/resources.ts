@@ -1,4 +1,5 @@
 /** Resource reservations against node capacity. */
+import { reservationsOf } from '#proto';
 import type { Resources, Task } from '#proto';
 import type { Shortage } from '../filters/refusal.ts';
 
@@ -21,7 +22,7 @@ export const unsetMemoryBytes = 200 * 2 ** 20;
 export const noDemand: Demand = { cpuNano: 0, memoryBytes: 0, pids: 0, generic: undefined };
 
 export function demandOf(task: Task): Demand {
-  const reserved = task.spec?.resources?.reservations;
+  const reserved = reservationsOf(task.spec);
   if (reserved === undefined) return noDemand;
   const generic = Object.entries(reserved.generic).filter(([, count]) => count > 0);
   return {

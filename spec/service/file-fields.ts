@@ -2,6 +2,7 @@
 import { parseBoolean } from '../scalars/key-value.ts';
 import type { LocatedText, YamlValue } from '../yaml/yaml-value.ts';
 import { listGroups, lists } from './settings/lists.ts';
+import { resourceSettings } from './settings/resource-settings.ts';
 import { optionKey, settingGroups, settings } from './settings/settings.ts';
 import type { Flags } from './settings/settings.ts';
 import { shortRoute } from './syntax/route.ts';
@@ -60,6 +61,8 @@ export const containerFields = [
     .filter(({ heading }) => containerHeadings.includes(heading))
     .flatMap((group) => group.settings.map(nameOf))
     .filter((name) => !taskFields.includes(name)),
+  ...resourceSettings.map(nameOf),
+  'memory-swap',
 ];
 
 export function describedImage(fields: ReadonlyMap<string, YamlValue>): DescribedImage {

@@ -35,6 +35,8 @@ function filled(text: string, flag: string, { id, spec }: Service, slot: number)
     nodeId: later('Node.ID'),
     hostname: later('Node.Hostname'),
     taskId: later('Task.ID'),
+    taskAddress: later('Task.Address'),
+    nodeAddress: later('Node.Address'),
     platform: Platform.create({
       os: later('Node.Platform.OS'),
       architecture: later('Node.Platform.Architecture'),
@@ -84,6 +86,7 @@ export function oneOffSpec(
     labels: {},
     health: HealthCheck.create({ test: { kind: 'isDisabled', isDisabled: true } }),
     readiness: undefined,
+    startup: undefined,
     postStart: [],
     preStop: [],
     isSidecar: false,

@@ -32,8 +32,9 @@ export function extraContainer(
   sources: Sources,
 ): ContainerSpec {
   const { name: _, ...own } = flags;
-  const container = containerOf(createSpec(image, args, own, sources));
-  return ContainerSpec.create({ ...container, name: textOf(flags, 'name') ?? '', isSidecar });
+  const spec = createSpec(image, args, own, sources);
+  const [name, resources] = [textOf(flags, 'name') ?? '', spec.task?.resources];
+  return ContainerSpec.create({ ...containerOf(spec), name, isSidecar, resources });
 }
 
 export interface DescribedService extends DescribedImage {

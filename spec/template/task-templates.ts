@@ -19,6 +19,9 @@ export interface TaskFacts {
   readonly taskId: string;
   /** 0 for tasks of global services, where templates get the node id instead. */
   readonly slot: number;
+  /** Only the task's node knows these two, and only variables and files may use them. */
+  readonly taskAddress?: string;
+  readonly nodeAddress?: string;
 }
 
 type Fill = (text: string, what: string) => string;
@@ -172,9 +175,16 @@ function dataOf(facts: TaskFacts): unknown {
     Node: {
       ID: nodeId,
       Hostname: facts.hostname,
+      Address: facts.nodeAddress ?? '',
       Platform: { Architecture: platform?.architecture ?? '', OS: platform?.os ?? '' },
     },
-    Task: { ID: taskId, Name: `${serviceName}.${slot}.${taskId}`, Slot: slot, Index: index },
+    Task: {
+      ID: taskId,
+      Name: `${serviceName}.${slot}.${taskId}`,
+      Slot: slot,
+      Index: index,
+      Address: facts.taskAddress ?? '',
+    },
   };
 }
 

@@ -1,5 +1,5 @@
 /** Secrets and configs, and the references of containers to them. */
-import { filesOf } from '#proto';
+import { filesOf, payloadVariablesOf } from '#proto';
 import { requireFileTemplate } from '../template/task-templates.ts';
 import type { ContainerFile, ContainerSpec, SecretSpec } from '#proto';
 import { invalid, quoted, requireCount, requireRange } from './invalid.ts';
@@ -61,10 +61,35 @@ const pathPattern = /^[^\0]+$/;
 
 const cleanPath = (path: string): string => path.replace(/\/+/g, '/').replace(/\/$/, '');
 
+/** Printable ASCII without `=`. */
+const variablePattern = /^[ -<>-~]{1,255}$/;
+
+function validateVariables(at: string, container: ContainerSpec): void {
+  const taken = new Set(container.env.map((entry) => entry.split('=', 1)[0]));
+  for (const { kind, reference } of payloadVariablesOf(container)) {
+    const field = `${at}.${kind}s`;
+    const { source, env, target, uid, gid, mode } = reference;
+    const what = `--${kind} env=${quoted(env)}`;
+    if (source === '') throw invalid(field, `--${kind} has no source: add source=NAME`);
+    // The text is not repeated: it may have a password after its name.
+    if (!variablePattern.test(env))
+      throw invalid(field, `invalid --${kind} env: use the name of a variable, e.g. DB_PASSWORD`);
+    if (target !== '' || uid + gid > 0 || mode !== undefined)
+      throw invalid(
+        field,
+        `${what}: a variable has no target, uid, gid or mode: list the ${kind} again to get a file too`,
+      );
+    if (taken.has(env))
+      throw invalid(field, `${what}: the container already has this variable: remove one of them`);
+    taken.add(env);
+  }
+}
+
 /** INVALID_SPEC for the first invalid field of a container's secrets and configs. */
 export function validateFiles(at: string, container: ContainerSpec): void {
   requireCount(`${at}.secrets`, '--secret', container.secrets, limits.filesMax);
   requireCount(`${at}.configs`, '--config', container.configs, limits.filesMax);
+  validateVariables(at, container);
   for (const { kind, reference, path } of filesOf(container)) {
     const field = `${at}.${kind}s`;
     const { source, uid, gid, mode = 0 } = reference;

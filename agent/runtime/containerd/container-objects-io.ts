@@ -8,11 +8,14 @@ import type { ResolvedImage } from '../../images/image-store-io.ts';
 import { alreadyExists, isNotFound, unless } from './connection-io.ts';
 import type { ContainerdConnection } from './connection-io.ts';
 import type { OciSpec } from './oci/oci-types.ts';
+import { keepPrivate } from './oci/private-spec-io.ts';
 
 export interface ContainerObject {
   readonly id: string;
   readonly image: ResolvedImage;
   readonly spec: OciSpec;
+  /** As in `ContainerPlan`. */
+  readonly specPath?: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
   readonly tty: boolean;
   readonly isAttached: boolean;
@@ -49,16 +52,13 @@ const sharedPidLabel = 'tessera.pid-shared';
 export class ContainerObjects {
   readonly #containerd: ContainerdConnection;
   readonly #log: Logger;
-  readonly #runtime: wire.ContainerRuntime;
+  readonly #ociRuntime: string | undefined;
 
   /** `ociRuntime`: path; undefined = containerd's default. */
   constructor(containerd: ContainerdConnection, ociRuntime: string | undefined, log: Logger) {
     this.#containerd = containerd;
     this.#log = log;
-    this.#runtime = wire.ContainerRuntime.create({
-      name: shimRuntime,
-      ...(ociRuntime === undefined ? {} : { options: shimOptions(ociRuntime) }),
-    });
+    this.#ociRuntime = ociRuntime;
   }
 
   /** Creates a writable snapshot on top of the image; undefined if the image's snapshot no longer exists. */
@@ -80,7 +80,10 @@ export class ContainerObjects {
   }
 
   async create(object: ContainerObject, signal: AbortSignal): Promise<void> {
-    const { id, image, spec, labels, tty, isAttached, isPidShared } = object;
+    const { id, image, specPath, labels, tty, isAttached, isPidShared } = object;
+    const plain = { spec: object.spec, ociRuntime: this.#ociRuntime };
+    const { spec, ociRuntime } =
+      specPath === undefined ? plain : await keepPrivate(specPath, plain);
     const container = wire.Container.create({
       id,
       labels: {
@@ -90,7 +93,10 @@ export class ContainerObjects {
         ...(isPidShared ? { [sharedPidLabel]: 'true' } : {}),
       },
       image: image.name,
-      runtime: this.#runtime,
+      runtime: wire.ContainerRuntime.create({
+        name: shimRuntime,
+        ...(ociRuntime === undefined ? {} : { options: shimOptions(ociRuntime) }),
+      }),
       spec: encoded(spec),
       snapshotter,
       snapshotKey: id,

@@ -1,7 +1,7 @@
 /** The `Runtime` port on containerd. Two calls to create a container and two to start it; all idempotent by id. */
 import { Empty, VersionService } from '#proto/containerd';
 import type { Mount, Process, TaskExit } from '#proto/containerd';
-import { ClusterError, durationBuckets } from '#lib';
+import { ClusterError, durationBuckets, hasCode } from '#lib';
 import type { Basics, Histogram } from '#lib';
 import { ExecProcess } from '#proto';
 import type { LogOptions } from '#proto';
@@ -199,15 +199,22 @@ export class ContainerdRuntime implements Runtime {
 
   async create(plan: ContainerPlan, signal: AbortSignal): Promise<void> {
     await this.#timed('create', async () => {
-      const { id, tty, isAttached, labels, isPidShared = false } = plan;
+      const { id, specPath, tty, isAttached, labels, isPidShared = false } = plan;
       parseContainerId(id);
       this.#shims.created(id);
       const image = await this.#findImage(plan.image, signal);
       const mounts = await this.#prepare(id, image, signal);
       const files = await this.#userFiles.read(image.rootSnapshot, mounts);
-      const user = resolveUser(plan.user, plan.groups, files);
-      const spec = buildSpec(withInit(plan), await this.#contextOf(plan, user));
-      await this.#objects.create({ id, image, spec, labels, tty, isAttached, isPidShared }, signal);
+      const build = async () => {
+        const user = resolveUser(plan.user, plan.groups, files);
+        return buildSpec(withInit(plan), await this.#contextOf(plan, user));
+      };
+      const spec = await build().catch(async (error: unknown) => {
+        // No container refers to the snapshot, so nothing else would remove it.
+        if (hasCode(error, 'INVALID_SPEC')) await this.#objects.remove(id, signal);
+        throw error;
+      });
+      await this.#objects.create({ id, image, spec, specPath, labels, tty, isAttached, isPidShared }, signal);
       this.#prepared.set(id, {
         mounts,
         tty,

@@ -75,6 +75,9 @@ function fileOf(field: string, file: DockerFile | undefined, id = '', name = '')
       `${at}.${field} without File`,
       'add File with the name in the container',
     );
+  // Docker has no secrets in variables. Its clients always send an owner and a mode.
+  if (file.Name?.startsWith('env:') === true)
+    return FileReference.create({ source: id || name, name, env: file.Name.slice('env:'.length) });
   const owner = (key: 'UID' | 'GID'): number => {
     if (/^\d{0,10}$/.test(file[key] ?? '')) return Number(file[key] ?? '');
     throw badRequest(`invalid value for ${at}.${field}.File.${key}: expected a number`);

@@ -36,8 +36,8 @@ const lists: Readonly<Record<string, readonly string[]>> = {
   mounts: ['source', 'target'],
   networks: ['network'],
   ports: ['protocol', 'targetPort', 'publishedPort'],
-  secrets: ['name', 'target'],
-  configs: ['name', 'target'],
+  secrets: ['name', 'target', 'env'],
+  configs: ['name', 'target', 'env'],
   ulimits: ['name'],
 };
 

@@ -34,8 +34,8 @@ const mountJson = (mount: Mount): DockerMount => ({
   }),
 });
 
-const fileJson = ({ target, name, uid, gid, mode = 0o444 }: FileReference): DockerFile => ({
-  Name: target || name,
+const fileJson = ({ env, target, name, uid, gid, mode = 0o444 }: FileReference): DockerFile => ({
+  Name: env === '' ? target || name : `env:${env}`,
   UID: String(uid),
   GID: String(gid),
   Mode: mode,

@@ -1,7 +1,14 @@
 /** The rules for services and jobs. Pure. */
 import { humanMemory, shortId } from '#lib';
 import type { Ms } from '#lib';
-import { ConcurrencyPolicy, JobRun, JobRunState, TaskState, TaskStateNames } from '#proto';
+import {
+  ConcurrencyPolicy,
+  JobRun,
+  JobRunState,
+  TaskState,
+  TaskStateNames,
+  resourcesOf,
+} from '#proto';
 import type { Service, Task, TaskSpec } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { isWaiting } from '../../tasks/dependencies.ts';
@@ -72,12 +79,20 @@ function outOfMemory(tx: ReadTransaction, service: Service, tally: TaskTally, no
   const recheckAtMs = changedAtMs(task) + outOfMemoryLastsMs;
   if (recheckAtMs <= nowMs) return well;
   const name = nameOf(service);
-  const why = limit > 0 ? `at its limit of ${humanMemory(limit)}` : 'when its node had no memory';
+  const killed = task.status?.containers.find(({ isOutOfMemory }) => isOutOfMemory)?.name ?? '';
+  const resources = resourcesOf(task.spec, killed);
+  const reached = resources?.limits?.memoryBytes ?? 0;
+  const why =
+    reached > 0 ? `at its limit of ${humanMemory(reached)}` : 'when its node had no memory';
   const flag = limit > 0 ? 'limit' : 'reserve';
+  const more =
+    resources === task.spec?.resources
+      ? `it more with 'tsctl service update --${flag}-memory SIZE ${name}'`
+      : `its container ${killed} more in the file that describes it`;
   const condition = {
     summary: `service ${name} ran out of memory`,
     cause: `task ${taskName(task)} was killed ${why}`,
-    remedy: `give it more with 'tsctl service update --${flag}-memory SIZE ${name}', or look for a leak`,
+    remedy: `give ${more}, or look for a leak`,
     occurrence,
   };
   return { condition, recheckAtMs };

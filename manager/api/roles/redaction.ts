@@ -70,6 +70,7 @@ const redactContainer = (container: ContainerSpec): ContainerSpec => ({
   env: variables(container.env),
   health: redactCheck(container.health),
   readiness: redactCheck(container.readiness),
+  startup: redactCheck(container.startup),
   postStart: container.postStart.map(redactHook),
   preStop: container.preStop.map(redactHook),
   registryAuth: undefined,

@@ -102,6 +102,7 @@ function startingReason({ status }: Task, node: string): string {
 
 /** Whether failed health checks would stop the task if it had no volume. */
 function isWaitingForRecovery(task: Task): boolean {
+  if (task.spec?.containers.some(({ startup }) => startup !== undefined) === true) return false;
   const isFailing = task.status?.containers.some(
     ({ health }) => health?.state === HealthState.STARTING && health.failingStreak > 0,
   );

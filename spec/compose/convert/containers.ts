@@ -1,11 +1,12 @@
 /** The containers of a service's tasks. */
-import { ContainerSpec } from '#proto';
-import type { TaskSpec } from '#proto';
+import { ContainerSpec, ServiceSpec, TaskSpec } from '#proto';
 import type { ComposeHook } from '../model.ts';
 import { containerOf } from './container.ts';
 import { variablesOf } from './container-env.ts';
 import type { ServiceContext } from './context.ts';
+import { withExtension } from './extension.ts';
 import { guestsOf } from './guests.ts';
+import { requirementsOf } from './resources.ts';
 
 /** Container names allow fewer characters than service names. */
 const containerName = (key: string): string => key.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
@@ -27,6 +28,13 @@ function initContainerOf(main: ContainerSpec, hook: ComposeHook, at: number): Co
   });
 }
 
+/** With the checks and resources of its `x-tessera`. */
+function guestContainerOf(context: ServiceContext): ContainerSpec {
+  const own = { containers: [containerOf(context)], resources: requirementsOf(context) };
+  const { task } = withExtension(context, ServiceSpec.create({ task: TaskSpec.create(own) }));
+  return ContainerSpec.create({ ...task?.containers[0], resources: task?.resources });
+}
+
 export function containersOf(
   context: ServiceContext,
 ): Pick<TaskSpec, 'containers' | 'initContainers'> {
@@ -35,7 +43,7 @@ export function containersOf(
   const hooks = (service.pre_start ?? []).map((hook, at) => initContainerOf(main, hook, at));
   const guests = guestsOf(project, key);
   const others = guests.map(([name, guest]) => ({
-    ...containerOf({ ...context, key: name, service: guest }),
+    ...guestContainerOf({ ...context, key: name, service: guest }),
     name: containerName(name),
   }));
   const isAwaited = guests.some(

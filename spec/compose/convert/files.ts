@@ -7,6 +7,7 @@ import { changeAll } from '../problem.ts';
 import { configWith } from './config.ts';
 import { refused, stackLabels } from './context.ts';
 import type { Context, ServiceContext } from './context.ts';
+import { attribute } from './extension.ts';
 
 type Kind = 'secrets' | 'configs';
 
@@ -64,18 +65,30 @@ function idOf(context: ServiceContext, at: string, text = '0'): number {
   throw refused(context, `${at}: '${text}': use a number`);
 }
 
+/** `x-tessera: {env: NAME}`; empty for a file. */
+function variableOf(context: ServiceContext, at: string, given: ComposeFileReference): string {
+  const { env, ...rest } = (given[attribute] ?? { env: '' }) as Readonly<Record<string, unknown>>;
+  if (typeof env === 'string' && Object.keys(rest).length === 0) return env;
+  throw refused(context, `${at}.${attribute}: use {env: NAME} with the name of a variable`);
+}
+
 function referenceOf(
   context: ServiceContext,
   kind: Kind,
-  { source, target, uid, gid, mode }: ComposeFileReference,
+  given: ComposeFileReference,
   index: number,
 ): FileReference {
+  const { source, target, uid, gid, mode } = given;
   const object = context.project[kind]?.[source];
   const at = `${kind}[${index}]`;
+  const env = variableOf(context, at, given);
+  // Loading gives every secret a target.
+  const hasTarget = target !== undefined && target !== `/run/secrets/${source}`;
   return FileReference.create({
     source: object?.name ?? source,
+    env,
     // The object's name differs from the file name that the application expects.
-    target: target ?? source,
+    target: env === '' || hasTarget ? (target ?? source) : '',
     uid: idOf(context, `${at}.uid`, uid),
     gid: idOf(context, `${at}.gid`, gid),
     mode: mode === undefined ? undefined : Number.parseInt(mode, 8),

@@ -53,12 +53,14 @@ const byTarget =
     return target?.replace(/(?<=.)\/+$/, '');
   };
 
-/** Secrets and configs are files in `folder`, unless they have a target. */
+/** Secrets and configs are files in `folder`, unless they have a target or are variables. */
 const byFile =
   (folder: string): KeyOf =>
   (item) => {
     const source = textOf(item) ?? textOf(entriesOf(item)?.get('source'));
     const target = textOf(entriesOf(item)?.get('target'));
+    const variable = entriesOf(item)?.get('x-tessera');
+    if (variable !== undefined) return `env=${textOf(entriesOf(variable)?.get('env'))}`;
     return target ?? (source === undefined ? undefined : `${folder}/${source}`);
   };
 

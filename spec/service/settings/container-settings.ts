@@ -12,6 +12,12 @@ export const containerSettings: readonly Setting[] = [
       editContainer(spec, (container) => ({ ...container, command: splitWords(flag, value) })),
   },
   {
+    name: 'expand-env',
+    type: 'boolean',
+    set: (spec, value) =>
+      editContainer(spec, (container) => ({ ...container, expandsVariables: value === 'true' })),
+  },
+  {
     name: 'workdir',
     set: (spec, workingDirectory) =>
       editContainer(spec, (container) => ({ ...container, workingDirectory })),

@@ -1,4 +1,4 @@
-/** Settings for health and readiness checks. */
+/** Settings for health, readiness and startup checks. */
 import { HealthCheck, HttpHealthTest } from '#proto';
 import type { ContainerSpec, ServiceSpec } from '#proto';
 import { UsageError } from '#lib';
@@ -11,7 +11,7 @@ import { merged } from './list-setting.ts';
 import { countMax } from './setting.ts';
 import type { Setting, NameOf } from './setting.ts';
 
-type Field = 'health' | 'readiness';
+type Field = 'health' | 'readiness' | 'startup';
 
 /** Removes the whole check if none of its fields is set. */
 function editCheck(
@@ -62,7 +62,12 @@ const parseTcp = (flag: string, text: string): HealthCheck['test'] => ({
   tcpPort: parseInteger(flag, text, 1, portMax),
 });
 
-type TimeField = 'intervalMs' | 'timeoutMs' | 'startPeriodMs' | 'startIntervalMs';
+type TimeField =
+  | 'intervalMs'
+  | 'timeoutMs'
+  | 'startPeriodMs'
+  | 'startIntervalMs'
+  | 'initialDelayMs';
 
 const time = (name: string, field: TimeField): Setting => ({
   name: `health-${name}`,
@@ -99,6 +104,7 @@ export const healthSettings: readonly Setting[] = [
   },
   time('interval', 'intervalMs'),
   time('timeout', 'timeoutMs'),
+  time('initial-delay', 'initialDelayMs'),
   time('start-period', 'startPeriodMs'),
   time('start-interval', 'startIntervalMs'),
   {
@@ -120,46 +126,50 @@ export const healthSettings: readonly Setting[] = [
   },
 ];
 
-const readyTest = (
-  name: string,
-  parse: (flag: string, text: string, present?: HttpHealthTest) => HealthCheck['test'],
-): Setting => ({
-  name: `ready-${name}`,
-  set: (spec, text, flag) =>
-    editCheck(
-      spec,
-      'readiness',
-      text === '' ? undefined : { test: parse(flag, text, httpOf(spec, 'readiness')) },
-    ),
-});
-
-const readyTime = (name: string, field: TimeField): Setting => ({
-  name: `ready-${name}`,
-  set: (spec, value, flag) =>
-    editCheck(spec, 'readiness', { [field]: parseDuration(flag, value) || undefined }),
-});
-
 /** An empty test removes the check, and 0 resets a value to its default. */
-export const readinessSettings: readonly Setting[] = [
-  readyTest('cmd', (_flag, line) => ({
-    kind: 'command',
-    command: { args: [line], isShell: true },
-  })),
-  readyTest('http', parseHttp(false)),
-  readyTest('https', parseHttp(true)),
-  readyTest('tcp', parseTcp),
-  readyTest('grpc', parseGrpc),
-  readyTime('interval', 'intervalMs'),
-  readyTime('timeout', 'timeoutMs'),
-  {
-    name: 'ready-retries',
+function checkSettings(
+  prefix: string,
+  field: Field,
+  counts: readonly ('retries' | 'successes')[],
+): readonly Setting[] {
+  const test = (
+    name: string,
+    parse: (flag: string, text: string, present?: HttpHealthTest) => HealthCheck['test'],
+  ): Setting => ({
+    name: `${prefix}-${name}`,
+    set: (spec, text, flag) =>
+      editCheck(
+        spec,
+        field,
+        text === '' ? undefined : { test: parse(flag, text, httpOf(spec, field)) },
+      ),
+  });
+  const duration = (name: string, key: TimeField): Setting => ({
+    name: `${prefix}-${name}`,
+    set: (spec, value, flag) =>
+      editCheck(spec, field, { [key]: parseDuration(flag, value) || undefined }),
+  });
+  const count = (key: string): Setting => ({
+    name: `${prefix}-${key}`,
     type: 'number',
     set: (spec, value, flag) =>
-      editCheck(spec, 'readiness', {
-        retries: parseInteger(flag, value, 0, countMax) || undefined,
-      }),
-  },
-];
+      editCheck(spec, field, { [key]: parseInteger(flag, value, 0, countMax) || undefined }),
+  });
+  return [
+    test('cmd', (_flag, line) => ({ kind: 'command', command: { args: [line], isShell: true } })),
+    test('http', parseHttp(false)),
+    test('https', parseHttp(true)),
+    test('tcp', parseTcp),
+    test('grpc', parseGrpc),
+    duration('interval', 'intervalMs'),
+    duration('timeout', 'timeoutMs'),
+    duration('initial-delay', 'initialDelayMs'),
+    ...counts.map(count),
+  ];
+}
+
+export const readinessSettings = checkSettings('ready', 'readiness', ['retries', 'successes']);
+export const startupSettings = checkSettings('startup', 'startup', ['retries']);
 
 const headerName = (line: string): string => line.replace(/:.*/s, '').toLowerCase();
 
@@ -193,4 +203,5 @@ function headerList(prefix: string, field: Field): ListSetting {
 export const headerLists: readonly ListSetting[] = [
   headerList('health', 'health'),
   headerList('ready', 'readiness'),
+  headerList('startup', 'startup'),
 ];

@@ -23,7 +23,7 @@ import { idMax } from '../../limits.ts';
 import { parseInteger } from '../../scalars/integer.ts';
 import { autoscaleScheduleList } from './autoscale-settings.ts';
 
-/** "NAME", or "source=NAME,target=PATH,uid=0,gid=0,mode=0400", like docker's --secret and --config. */
+/** "NAME", or "source=NAME,target=PATH,uid=0,gid=0,mode=0400", like docker's --secret and --config; "source=NAME,env=VARIABLE". */
 export function parseFileReference(flag: string, text: string): FileReference {
   const wrong = (why: string): UsageError => new UsageError(`${flag} '${text}': ${why}`);
   if (text === '') throw wrong('name missing');
@@ -32,13 +32,13 @@ export function parseFileReference(flag: string, text: string): FileReference {
   for (const [key, value = ''] of parseFields(flag, text)) {
     if (value === '') throw wrong(`field '${key}' has no value`);
     if (key === 'source' || key === 'src') reference = { ...reference, source: value };
-    else if (key === 'target') reference = { ...reference, target: value };
+    else if (key === 'target' || key === 'env') reference = { ...reference, [key]: value };
     else if (key === 'uid' || key === 'gid')
       reference = { ...reference, [key]: parseInteger(`${flag} ${key}`, value, 0, idMax) };
     else if (key === 'mode') {
       if (!/^0?[0-7]{1,3}$/.test(value)) throw wrong('mode must be octal, e.g. 0400');
       reference = { ...reference, mode: Number.parseInt(value, 8) };
-    } else throw wrong(`unknown field '${key}': use source, target, uid, gid, mode`);
+    } else throw wrong(`unknown field '${key}': use source, target, uid, gid, mode, env`);
   }
   if (reference.source === '') throw wrong('source is missing');
   return reference;
@@ -46,7 +46,8 @@ export function parseFileReference(flag: string, text: string): FileReference {
 
 /** `name` is set by the cluster in a stored spec, where `source` is an ID. */
 const fileName = ({ name, source }: FileReference): string => name || source;
-const targetOf = (one: FileReference): string => one.target || fileName(one);
+const targetOf = (one: FileReference): string =>
+  one.env === '' ? one.target || fileName(one) : `env=${one.env}`;
 
 function fileList(kind: 'secret' | 'config'): ListSetting {
   const field = `${kind}s` as const;

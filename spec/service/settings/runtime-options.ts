@@ -129,6 +129,7 @@ const standard = SecurityOptions.create();
 /** The field that each option sets. */
 const securityFields: Readonly<Record<string, keyof SecurityOptions>> = {
   'no-new-privileges': 'noNewPrivileges',
+  'non-root': 'isNonRoot',
   seccomp: 'isSeccompUnconfined',
   apparmor: 'apparmorProfile',
   systempaths: 'areSystemPathsUnconfined',

@@ -2,7 +2,7 @@
 import type { ServiceSpec } from '#proto';
 import { parseBoolean } from '../../scalars/key-value.ts';
 import { containerSettings } from './container-settings.ts';
-import { healthSettings, readinessSettings } from './health-settings.ts';
+import { healthSettings, readinessSettings, startupSettings } from './health-settings.ts';
 import { jobSettings } from './job-settings.ts';
 import { placementSettings, slotSettings } from './placement-settings.ts';
 import { resourceSettings } from './resource-settings.ts';
@@ -42,7 +42,7 @@ const endpointSettings: readonly Setting[] = [
 
 export const settingGroups: readonly SettingGroup<Setting>[] = [
   { heading: 'Container', settings: [...containerSettings, ...processSettings] },
-  { heading: 'Health', settings: [...healthSettings, ...readinessSettings] },
+  { heading: 'Health', settings: [...healthSettings, ...readinessSettings, ...startupSettings] },
   { heading: 'Storage', settings: storageSettings },
   { heading: 'Network', settings: endpointSettings },
   { heading: 'Resources', settings: [...resourceSettings, ...memorySettings] },

@@ -2,8 +2,14 @@ import type { SecurityOptions } from '#proto';
 import { UsageError } from '#lib';
 import { parseBoolean } from '../../scalars/key-value.ts';
 
-/** Names of the options, as in docker. */
-export const securityNames = ['no-new-privileges', 'seccomp', 'apparmor', 'systempaths'] as const;
+/** Names of the options, as in docker, which lacks the last. */
+export const securityNames = [
+  'no-new-privileges',
+  'seccomp',
+  'apparmor',
+  'systempaths',
+  'non-root',
+] as const;
 
 /** The fields that an option sets: "no-new-privileges", "seccomp=unconfined", "apparmor=PROFILE". The old form has ":" instead of "=". */
 export function parseSecurityOption(flag: string, text: string): Partial<SecurityOptions> {
@@ -12,6 +18,8 @@ export function parseSecurityOption(flag: string, text: string): Partial<Securit
   switch (name) {
     case 'no-new-privileges':
       return { noNewPrivileges: parseBoolean(`${flag} ${name}`, value) };
+    case 'non-root':
+      return { isNonRoot: parseBoolean(`${flag} ${name}`, value) };
     case 'seccomp':
       if (value === 'unconfined') return { isSeccompUnconfined: true };
       if (value === 'builtin') return { isSeccompUnconfined: false };

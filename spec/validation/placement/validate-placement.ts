@@ -39,8 +39,10 @@ function validateResources(at: string, kind: 'limit' | 'reserve', resources: Res
 }
 
 /** Validates limits and reservations: their ranges, and that no reservation exceeds its limit. */
-export function validateRequirements(requirements: ResourceRequirements): void {
-  const at = 'spec.task.resources';
+export function validateRequirements(
+  requirements: ResourceRequirements,
+  at = 'spec.task.resources',
+): void {
   const { limits: limit, reservations } = requirements;
   if (limit !== undefined) validateResources(`${at}.limits`, 'limit', limit);
   if (reservations !== undefined) validateResources(`${at}.reservations`, 'reserve', reservations);

@@ -1,6 +1,6 @@
 /** Validates autoscaling. Whether replicas share a volume depends on the cluster, and is checked there. */
 import { humanMemory } from '#lib';
-import { JobSchedule } from '#proto';
+import { JobSchedule, reservationsOf } from '#proto';
 import type { AutoscaleSpec, ServiceSpec } from '#proto';
 import { limits } from '../../limits.ts';
 import { cpuText } from '../../service/syntax/autoscale.ts';
@@ -28,7 +28,10 @@ function requireReachable(spec: ServiceSpec, name: 'cpu' | 'memory', amount: num
   const { limits: limit, reservations } = spec.task?.resources ?? {};
   const [key, textOf] =
     name === 'cpu' ? (['cpuNano', cpuText] as const) : (['memoryBytes', humanMemory] as const);
-  const most = limit?.[key] ?? 0;
+  const { containers = [], initContainers = [] } = spec.task ?? {};
+  const running = [...containers, ...initContainers.filter(({ isSidecar }) => isSidecar)];
+  // The target is for all containers together.
+  const most = running.some(({ resources }) => resources) ? 0 : (limit?.[key] ?? 0);
   const target = spec.autoscale?.[name]?.target;
   const text = target?.kind === 'percent' ? `${target.percent}%` : textOf(amount);
   const isBare = name === 'cpu' && target?.kind === 'amount';
@@ -63,7 +66,7 @@ function validateTarget(spec: ServiceSpec, name: 'cpu' | 'memory'): void {
     return;
   }
   requireRange(`${field}.percent`, `${flag} (percent)`, target.percent, 1, percentMax);
-  const { cpuNano = 0, memoryBytes = 0 } = spec.task?.resources?.reservations ?? {};
+  const { cpuNano = 0, memoryBytes = 0 } = reservationsOf(spec.task) ?? {};
   const reserved = name === 'cpu' ? cpuNano : memoryBytes;
   if (reserved === 0)
     throw invalid(

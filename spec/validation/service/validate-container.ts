@@ -3,7 +3,7 @@ import type { ContainerSpec, Mount } from '#proto';
 import { parseImageReference } from '../image-reference.ts';
 import { invalid, quoted, requireCount } from '../invalid.ts';
 import { requireEnum, requireRange, byteLength } from '../invalid.ts';
-import { validateHealthCheck, validateReadinessCheck } from './validate-health.ts';
+import { validateChecks } from './validate-health.ts';
 import { validateHooks } from './validate-hooks.ts';
 import { validateLabels } from '../validate-labels.ts';
 import { requireEach, requirePath, requireText, validateProcess } from './validate-process.ts';
@@ -159,7 +159,6 @@ export function validateContainer(at: string, container: ContainerSpec): void {
   validateConfinement(at, container);
   validateRuntimeOptions(at, container);
   validateFiles(at, container);
-  validateHealthCheck(`${at}.health`, container.health);
-  validateReadinessCheck(`${at}.readiness`, container.readiness);
+  validateChecks(at, container);
   validateHooks(at, container);
 }

@@ -1,4 +1,4 @@
-import type { HealthCheck } from '#proto';
+import type { ContainerSpec, HealthCheck } from '#proto';
 import { invalid, quoted, requireCount } from '../invalid.ts';
 import { requireDuration, requireRange, byteLength } from '../invalid.ts';
 import { limits, portMax } from '../../limits.ts';
@@ -13,24 +13,29 @@ const headersBytesMax = 16_384;
 /** A fully qualified name; the check encodes its length in one byte. */
 const grpcServicePattern = /^[!-~]{0,100}$/;
 
-/** A readiness check must specify its own test. */
-export function validateReadinessCheck(at: string, check: HealthCheck | undefined): void {
-  if (check === undefined) return;
-  if (check.test === undefined || check.test.kind === 'isDisabled')
-    throw invalid(
-      `${at}.test`,
-      'the readiness check has no test: add --ready-cmd, --ready-http, --ready-tcp or --ready-grpc',
-    );
-  validateHealthCheck(at, check, '--ready');
+const flagPrefixes = { health: '--health', readiness: '--ready', startup: '--startup' } as const;
+
+/** Only a health check can take its test from the image. */
+export function validateChecks(at: string, container: ContainerSpec): void {
+  for (const kind of ['health', 'readiness', 'startup'] as const) {
+    const [check, flag] = [container[kind], flagPrefixes[kind]];
+    if (check === undefined) continue;
+    if (kind !== 'health' && (check.test === undefined || check.test.kind === 'isDisabled'))
+      throw invalid(
+        `${at}.${kind}.test`,
+        `the ${kind} check has no test: add ${flag}-cmd, ${flag}-http, ${flag}-tcp or ${flag}-grpc`,
+      );
+    if (kind !== 'readiness' && (check.successes ?? 0) > 1)
+      throw invalid(
+        `${at}.${kind}.successes`,
+        `a ${kind} check passes with its first success: set successes only for readiness checks`,
+      );
+    validateCheck(`${at}.${kind}`, check, flag);
+  }
 }
 
 /** Zero and unset fields are inherited from the image. `flag`: the prefix of the flag names. */
-export function validateHealthCheck(
-  at: string,
-  check: HealthCheck | undefined,
-  flag = '--health',
-): void {
-  if (check === undefined) return;
+function validateCheck(at: string, check: HealthCheck, flag: string): void {
   const { test } = check;
   if (test?.kind === 'command') {
     const { args } = test.command;
@@ -80,6 +85,7 @@ export function validateHealthCheck(
     ['timeout_ms', `${flag}-timeout`, check.timeoutMs],
     ['start_period_ms', `${flag}-start-period`, check.startPeriodMs],
     ['start_interval_ms', `${flag}-start-interval`, check.startIntervalMs],
+    ['initial_delay_ms', `${flag}-initial-delay`, check.initialDelayMs],
   ] as const;
   for (const [field, name, value = 0] of times)
     requireDuration(`${at}.${field}`, name, value, 0, limits.healthDurationMsMax);

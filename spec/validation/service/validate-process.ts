@@ -73,7 +73,14 @@ export function validateProcess(at: string, container: ContainerSpec): void {
   validateEnv(at, container.env);
   if (container.workingDirectory !== '')
     requirePath(`${at}.working_directory`, '--workdir', container.workingDirectory);
-  requireUser(`${at}.user`, `--user ${quoted(container.user)}`, container.user);
+  const { user, security } = container;
+  // Without a name before the colon, the image's user stays.
+  requireUser(`${at}.user`, `--user ${quoted(user)}`, user.replace(/^:/, 'user:'));
+  if (security?.isNonRoot === true && /^(?:0+|root)(?::|$)/.test(user))
+    throw invalid(
+      `${at}.user`,
+      `--user ${quoted(user)} is root, which --security-opt non-root forbids: choose another user`,
+    );
   requireEach(
     `${at}.groups`,
     '--group',

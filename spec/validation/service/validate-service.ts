@@ -1,4 +1,4 @@
-import { FailureAction, FailureActionNames, ServiceSpec } from '#proto';
+import { FailureAction, FailureActionNames, ServiceSpec, mainContainer } from '#proto';
 import { UpdateOrderNames, clusterMountsOf, UpdateOrder, StartOrderNames } from '#proto';
 import {
   fillText,
@@ -6,7 +6,7 @@ import {
   hasTemplates,
   sampleFacts,
 } from '../../template/task-templates.ts';
-import type { DisruptionConfig, TaskSpec, UpdateConfig } from '#proto';
+import type { DisruptionConfig, TaskSpec, UpdateConfig, ResourceRequirements } from '#proto';
 import type { TaskFacts } from '../../template/task-templates.ts';
 import { invalid, quoted, requireDuration, requireEnum, requireRange } from '../invalid.ts';
 import { limits } from '../../limits.ts';
@@ -71,8 +71,19 @@ function withSampleValues({ name, labels }: ServiceSpec, task: TaskSpec): TaskSp
         );
   const facts = sampleFacts(name, labels);
   requireNodeIndependentNames(task, facts);
-  return fillTemplates(task, facts);
+  const filled = fillTemplates(task, facts);
+  const addressed = fillTemplates(task, { ...facts, taskAddress: '1', nodeAddress: '2' });
+  if (namesIn(filled) !== namesIn(addressed))
+    throw invalid(
+      'spec.task',
+      '{{.Task.Address}} and {{.Node.Address}} can be used only in variables: use {{.Task.Slot}} or {{.Node.Hostname}} in --hostname and --mount',
+    );
+  return filled;
 }
+
+/** What a node expands before the task has an address. */
+const namesIn = ({ hostname, containers, initContainers }: TaskSpec): string =>
+  JSON.stringify([hostname, [...containers, ...initContainers].map(({ mounts }) => mounts)]);
 
 /** A task's volumes determine its node, so their names cannot depend on the node. */
 function requireNodeIndependentNames(task: TaskSpec, facts: TaskFacts): void {
@@ -106,6 +117,7 @@ function validateTask(task: TaskSpec): void {
   const names = new Set<string>();
   for (const { container, at: path } of all) {
     validateContainer(path, container);
+    if (container.resources !== undefined) validateOwnResources(path, container.resources);
     if (names.has(container.name))
       throw invalid(`${path}.name`, `duplicate container name ${quoted(container.name)}`);
     names.add(container.name);
@@ -127,6 +139,15 @@ function validateTask(task: TaskSpec): void {
   if (task.resources !== undefined) validateRequirements(task.resources);
   if (task.restart !== undefined) validateRestart(task.restart);
   if (task.placement !== undefined) validatePlacement(task.placement);
+}
+
+function validateOwnResources(at: string, resources: ResourceRequirements): void {
+  validateRequirements(resources, `${at}.resources`);
+  if (Object.keys({ ...resources.limits?.generic, ...resources.reservations?.generic }).length > 0)
+    throw invalid(
+      `${at}.resources`,
+      'generic resources belong to the whole task: reserve them for its main container',
+    );
 }
 
 function validateUpdateConfig(kind: 'update' | 'rollback', config: UpdateConfig): void {
@@ -183,6 +204,11 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   if (spec.task === undefined)
     throw invalid('spec.task', 'the service has no task spec: specify an image');
   validateTask(withSampleValues(spec, spec.task));
+  if (mainContainer(spec.name, spec.task)?.resources !== undefined)
+    throw invalid(
+      'spec.task.containers.resources',
+      "the main container has the task's limits and reservations: move them to spec.task.resources",
+    );
   if (spec.mode?.kind === 'replicated') {
     const { replicas } = spec.mode.replicated;
     requireRange('spec.replicated.replicas', '--replicas', replicas, 0, limits.replicasMax);

@@ -7,6 +7,7 @@ import {
   UpdateOrder,
   mainContainer,
   toJson,
+  reservationsOf,
 } from '#proto';
 import type { Resources, Service } from '#proto';
 import { imageWithDigest } from '#spec/service/image-digest';
@@ -64,7 +65,7 @@ function Container({ service }: { readonly service: Service }): JSX.Element {
         ),
         Secrets: lines(secrets.map(file)),
         Configs: lines(configs.map(file)),
-        Reserves: resourcesText(task?.resources?.reservations),
+        Reserves: resourcesText(reservationsOf(task)),
         Limits: resourcesText(task?.resources?.limits),
       }}
     />

@@ -1,6 +1,6 @@
 /** How a service is doing: its problems, slots, graphs and tasks. */
 import type { JSX } from 'preact';
-import { ControlService } from '#proto';
+import { ControlService, reservationsOf } from '#proto';
 import type { Service, Task } from '#proto';
 import { call, live, useQuery, useServiceTasks } from '../../api/index.ts';
 import type { ServiceRow } from '../../model/cluster.ts';
@@ -53,7 +53,7 @@ function Usage({ service }: { readonly service: Service }): JSX.Element {
     <Graphs
       kind="refs"
       id={service.id}
-      reserved={service.spec?.task?.resources?.reservations}
+      reserved={reservationsOf(service.spec?.task)}
       marks={marks}
     />
   );

@@ -1,6 +1,6 @@
 /** The tasks of a service or a node as a table. */
 import type { ComponentChildren, JSX } from 'preact';
-import { TaskState } from '#proto';
+import { TaskState, reservationsOf } from '#proto';
 import type { Task } from '#proto';
 import { stackLabel } from '#spec/stack-label';
 import { can, live } from '../../api/index.ts';
@@ -58,7 +58,7 @@ export function TaskLinks({
   );
 }
 
-const reservedBy = (task: Task) => task.spec?.resources?.reservations;
+const reservedBy = (task: Task) => reservationsOf(task.spec);
 
 const columns: readonly Column<Task>[] = [
   {

@@ -1,7 +1,7 @@
 /** One task: its state, why it is where it is, and what it uses. */
 import type { JSX } from 'preact';
 import { hasCode } from '#lib';
-import { ControlService, TaskState, mainContainer } from '#proto';
+import { ControlService, TaskState, mainContainer, reservationsOf } from '#proto';
 import type { Task } from '#proto';
 import { imageWithDigest } from '#spec/service/image-digest';
 import { call, live, useQuery } from '../../api/index.ts';
@@ -74,9 +74,7 @@ function TaskPage({ task }: { readonly task: Task }): JSX.Element {
           <TaskFailure task={task} />
         </Section>
       )}
-      {runningAtMs > 0 && (
-        <Graphs kind="refs" id={task.id} reserved={task.spec?.resources?.reservations} />
-      )}
+      {runningAtMs > 0 && <Graphs kind="refs" id={task.id} reserved={reservationsOf(task.spec)} />}
       {!hasEnded(task) && <Placement task={task} />}
     </Page>
   );

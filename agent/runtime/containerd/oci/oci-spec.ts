@@ -70,6 +70,11 @@ export function buildSpec(plan: ContainerPlan, context: SpecContext): OciSpec {
   const cwd = plan.workingDirectory === '' ? '/' : plan.workingDirectory;
   if (!cwd.startsWith('/'))
     throw new ClusterError('INVALID_SPEC', `working directory '${cwd}' is not an absolute path`);
+  if (plan.security.isNonRoot && context.user.uid === 0)
+    throw new ClusterError(
+      'INVALID_SPEC',
+      `container ${plan.containerName} would run as root, which non-root (runAsNonRoot) forbids: set another user, or use an image that has one`,
+    );
   const confinement = confinementOf(plan, context);
   const { capabilities, seccomp, apparmorProfile } = confinement;
   // Users other than root start without capabilities, as after execve(2).

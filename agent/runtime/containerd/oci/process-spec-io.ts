@@ -3,6 +3,7 @@ import * as wire from '#proto/containerd';
 import type { Clock } from '#lib';
 import type { ContainerdConnection } from '../connection-io.ts';
 import type { OciSpec } from './oci-types.ts';
+import { realSpecText } from './private-spec-io.ts';
 import { rawJson } from './process-limits.ts';
 
 const processType = 'types.containerd.io/opencontainers/runtime-spec/1/Process';
@@ -23,7 +24,7 @@ export class FirstProcesses {
     if (known !== undefined) return known;
     const { get } = wire.ContainersService;
     const { container } = await this.#containerd.call(get, { id }, { signal });
-    const text = new TextDecoder().decode(container?.spec?.value);
+    const text = await realSpecText(new TextDecoder().decode(container?.spec?.value));
     const { process: first } = JSON.parse(text, exactNumber) as OciSpec;
     this.#known.set(id, first);
     return first;
