@@ -65,7 +65,8 @@ export function factsOf(
 ): TaskFacts {
   return {
     nodeAddress,
-    taskAddress: network?.namespacePath === '' ? nodeAddress : (network?.address ?? ''),
+    taskAddress:
+      task.spec?.networks[0]?.network === 'host' ? nodeAddress : (network?.address ?? ''),
     serviceId: task.serviceId,
     serviceName: task.serviceName,
     serviceLabels: task.labels,

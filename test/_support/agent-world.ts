@@ -352,7 +352,7 @@ export class AgentWorld {
     const { clock, runtime, networks, files, storage, manager } = this;
     return new Agent({
       nodeId,
-      address: '',
+      address: '192.0.2.1',
       runtime,
       networks,
       taskGuard: this.guard,

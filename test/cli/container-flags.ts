@@ -41,6 +41,7 @@ test('every flag sets its field', (t) => {
   ]);
   t.deepEqual(container(full)?.security, {
     noNewPrivileges: true,
+    isNonRoot: false,
     isSeccompUnconfined: true,
     apparmorProfile: 'mine',
     areSystemPathsUnconfined: true,
@@ -70,6 +71,7 @@ test('update reverts each of them', (t) => {
   );
   t.deepEqual(container(changed)?.security, {
     noNewPrivileges: false,
+    isNonRoot: false,
     isSeccompUnconfined: false,
     apparmorProfile: '',
     areSystemPathsUnconfined: true,

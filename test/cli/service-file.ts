@@ -14,6 +14,8 @@ import {
   Service,
   ServiceSpec,
   toJson,
+  reservationsOf,
+  resourcesOf,
 } from '#proto';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 
@@ -302,4 +304,21 @@ test('service create --from sends the service; an image is required without a fi
   await writeFile(path, 'x'.repeat((1 << 20) + 1));
   const large = await tsctl(daemon, ['service', 'create', '--from', path]);
   t.regex(large.err, /larger than 1048576 bytes/);
+});
+
+test('containers have their own limits, and a task reserves the most that they need at one time', (t) => {
+  const { task } = serviceOf(`
+image: web:2
+limit-memory: 64m
+reserve-memory: 64m
+reserve-cpu: 1
+sidecars:
+  - {name: proxy, image: a, limit-memory: 16m, reserve-memory: 8m, reserve-cpu: 0.5}
+  - {name: plain, image: a}
+init-containers:
+  - {image: a, reserve-memory: 32m, reserve-cpu: 2}
+`);
+  const limitOf = (name: string) => resourcesOf(task, name)?.limits?.memoryBytes;
+  t.deepEqual([limitOf('proxy'), limitOf('plain')], [16 << 20, 64 << 20]);
+  t.like(reservationsOf(task), { memoryBytes: 72 << 20, cpuNano: 2.5e9 });
 });

@@ -56,6 +56,7 @@ const values: Readonly<Record<string, readonly [string, string]>> = {
   '--placement-pref': ['spread=node.labels.zone', 'spread=node.labels.rack'],
   '--health-header': ['Host: a', 'X-Key: b'],
   '--ready-header': ['Host: a', 'X-Key: b'],
+  '--startup-header': ['Host: a', 'X-Key: b'],
   '--node-selector': ['disk=ssd', 'zone=a'],
   '--node-affinity': ['zone in (a,b),disk!=hdd', '50:gpus>2'],
   '--toleration': ['disk=slow:NoExecute', '*'],
@@ -75,6 +76,7 @@ for (const list of lists) {
     const full = create({
       healthHttp: '80/',
       readyHttp: '80/',
+      startupHttp: '80/',
       autoscale: 'max=3',
       [optionKey(list.name)]: [one, other],
     });

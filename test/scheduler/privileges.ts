@@ -77,3 +77,16 @@ test('an agent that would ignore a subpath, a scratch volume or a setting of the
     t.true(acceptsTask(node({ storeVersion: 5 }), one));
   }
 });
+
+test('variables from secrets, new checks and new template fields need an agent of version 5', (t) => {
+  for (const container of [
+    { secrets: [FileReference.create({ source: 's1', env: 'A' })] },
+    { expandsVariables: true },
+    { startup: HealthCheck.create() },
+    { readiness: HealthCheck.create({ successes: 2 }) },
+    { env: ['A={{.Task.Address}}'] },
+  ]) {
+    t.false(acceptsTask(node({ storeVersion: 4 }), task(container)));
+    t.true(acceptsTask(node({ storeVersion: 5 }), task(container)));
+  }
+});

@@ -93,10 +93,7 @@ export class ContainerObjects {
         ...(isPidShared ? { [sharedPidLabel]: 'true' } : {}),
       },
       image: image.name,
-      runtime: wire.ContainerRuntime.create({
-        name: shimRuntime,
-        ...(ociRuntime === undefined ? {} : { options: shimOptions(ociRuntime) }),
-      }),
+      runtime: runtimeOf(ociRuntime),
       spec: encoded(spec),
       snapshotter,
       snapshotKey: id,
@@ -107,7 +104,8 @@ export class ContainerObjects {
 
   /** `spec` names its root directory. `list` omits such a container. */
   async createWithoutImage(id: string, spec: OciSpec, signal: AbortSignal): Promise<void> {
-    const container = wire.Container.create({ id, runtime: this.#runtime, spec: encoded(spec) });
+    const runtime = runtimeOf(this.#ociRuntime);
+    const container = wire.Container.create({ id, runtime, spec: encoded(spec) });
     const { create } = wire.ContainersService;
     await unless(alreadyExists, this.#containerd.call(create, { container }, { signal }));
   }
@@ -182,6 +180,12 @@ export class ContainerObjects {
 
 const encoded = (spec: OciSpec): wire.Any =>
   wire.Any.create({ typeUrl: specType, value: Buffer.from(JSON.stringify(spec)) });
+
+const runtimeOf = (ociRuntime: string | undefined): wire.ContainerRuntime =>
+  wire.ContainerRuntime.create({
+    name: shimRuntime,
+    ...(ociRuntime === undefined ? {} : { options: shimOptions(ociRuntime) }),
+  });
 
 function shimOptions(binaryName: string): wire.Any {
   const value = wire.Options.encode(wire.Options.create({ binaryName }));

@@ -214,7 +214,10 @@ export class ContainerdRuntime implements Runtime {
         if (hasCode(error, 'INVALID_SPEC')) await this.#objects.remove(id, signal);
         throw error;
       });
-      await this.#objects.create({ id, image, spec, specPath, labels, tty, isAttached, isPidShared }, signal);
+      await this.#objects.create(
+        { id, image, spec, specPath, labels, tty, isAttached, isPidShared },
+        signal,
+      );
       this.#prepared.set(id, {
         mounts,
         tty,

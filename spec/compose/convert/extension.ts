@@ -22,7 +22,14 @@ export const attribute = 'x-tessera';
 const headings: readonly Heading[] = [
   ...(['Health', 'Resources', 'Placement', 'Restarts', 'Updates', 'Rollbacks', 'Jobs'] as const),
 ];
-const others = ['expand-env', 'fs-group', 'share-process-namespace', 'session-affinity', 'allow-from', 'route'];
+const others = [
+  'expand-env',
+  'fs-group',
+  'share-process-namespace',
+  'session-affinity',
+  'allow-from',
+  'route',
+];
 
 const fields: readonly string[] = [
   ...[...settingGroups, ...listGroups]

@@ -597,3 +597,17 @@ test('x-tessera declares a volume, or a single mount, shared', (t) => {
   );
   t.deepEqual(warnings, []);
 });
+
+test("a service in another one's network keeps its own limits and checks", (t) => {
+  const torrent = aService({
+    network_mode: 'service:vpn',
+    mem_limit: String(32 << 20),
+    'x-tessera': { 'startup-tcp': 80 },
+  });
+  const { task } = convert(aProject({ vpn: aService(), torrent })).spec.services[0] ?? {};
+  t.is(task?.resources, undefined);
+  t.like(task?.containers[1], {
+    resources: { limits: { memoryBytes: 32 << 20 } },
+    startup: { test: { tcpPort: 80 } },
+  });
+});

@@ -270,3 +270,25 @@ test('scaling what an operator reads changes nothing but the replicas', (t) => {
     { numRuns: 50 },
   );
 });
+
+test("a secret in a variable is the file env:NAME for Docker's clients", (t) => {
+  const secret = (Name: string) => ({
+    SecretID: 's'.repeat(25),
+    SecretName: 'db',
+    File: { Name, UID: '0', GID: '0', Mode: 0o444 },
+  });
+  const Secrets = [secret('env:A'), secret('env:B')];
+  const spec = created(withContainer({ Name: 'web' }, { Image: 'web', Secrets }));
+  t.deepEqual(read(spec).TaskTemplate?.ContainerSpec?.Secrets, Secrets);
+  const next = updated(
+    spec,
+    withContainer(read(spec), { Secrets: [secret('env:B'), secret('db')] }),
+  );
+  t.deepEqual(
+    next.task?.containers[0]?.secrets.map(({ env, target, mode }) => [env, target, mode]),
+    [
+      ['B', '', undefined],
+      ['', 'db', 0o444],
+    ],
+  );
+});

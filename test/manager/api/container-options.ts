@@ -8,6 +8,8 @@ import {
   Resources,
   SecurityOptions,
   TaskSpec,
+  FileReference,
+  HealthCheck,
 } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { aCall, aSpec, makeTestControl, refusal, withContainer } from '../../_support/control.ts';
@@ -29,6 +31,11 @@ const swap = (memorySwapBytes: number, memoryBytes = 0) =>
       limits: Resources.create({ memoryBytes }),
     }),
   });
+
+const variable = (init: Partial<FileReference>, env: readonly string[] = []) =>
+  withContainer({ env, secrets: [FileReference.create({ source: 'db', env: 'A', ...init })] });
+const tcp = (init: Partial<HealthCheck>): HealthCheck =>
+  HealthCheck.create({ test: { kind: 'tcpPort', tcpPort: 80 }, ...init });
 
 const table: readonly (readonly [string, ServiceSpec, RegExp])[] = [
   [
@@ -55,6 +62,38 @@ const table: readonly (readonly [string, ServiceSpec, RegExp])[] = [
     'a template for a volume that must exist',
     volume('a-{{.Task.Slot}}', true),
     /existing cannot be used with a template, because nodes are selected by volume name$/,
+  ],
+  ['a variable that is also a secret', variable({}, ['A=b']), /already has this variable/],
+  [
+    'a variable with a mode',
+    variable({ mode: 0o400 }),
+    /a variable has no target, uid, gid or mode/,
+  ],
+  [
+    'a value in the name of a variable',
+    variable({ env: 'A=hunter2' }),
+    /invalid --secret env: use/,
+  ],
+  ['an address in a volume name', volume('a-{{.Task.Address}}'), /can be used only in variables/],
+  [
+    'a startup check without a test',
+    withContainer({ startup: HealthCheck.create({ retries: 9 }) }),
+    /add --startup-cmd/,
+  ],
+  [
+    'successes of a health check',
+    withContainer({ health: tcp({ successes: 2 }) }),
+    /only for readiness checks$/,
+  ],
+  [
+    'root with non-root',
+    withContainer({ user: '0:5', security: SecurityOptions.create({ isNonRoot: true }) }),
+    /is root, which --security-opt non-root forbids/,
+  ],
+  [
+    'resources of the main container',
+    withContainer({ resources: ResourceRequirements.create() }),
+    /move them to spec.task.resources$/,
   ],
   [
     'an unknown ulimit',
@@ -101,6 +140,7 @@ test('templates are accepted in fields that support them', async (t) => {
     task({ hostname: '{{.Node.Hostname}}-{{.Task.Slot}}' }),
     volume('data-{{.Task.Slot}}'),
     withContainer({ env: ['A={{index .Service.Labels "missing"}}', 'B={{"{{"}}'] }),
+    withContainer({ env: ['A={{.Task.Address}} {{.Node.Address}}'], user: ':5' }),
     swap(-1, 1 << 23),
   ]) {
     const { control } = await makeTestControl();
