@@ -8,6 +8,7 @@ import { addLists, listGroups } from '../../service/settings/lists.ts';
 import type { Heading, NameOf } from '../../service/settings/setting.ts';
 import { applySettings, optionKey, settingGroups } from '../../service/settings/settings.ts';
 import type { Flags } from '../../service/settings/settings.ts';
+import { containerOf, editTask } from '../../service/edit.ts';
 import { describedImage } from '../../service/file-fields.ts';
 import { serviceName } from './context.ts';
 import type { Context, ServiceContext } from './context.ts';
@@ -110,6 +111,15 @@ export function routeSecretsOf(service: ComposeService): readonly string[] {
   }
 }
 
+/** `pre_start` containers have the service's variables. */
+function withExpandingHooks(spec: ServiceSpec): ServiceSpec {
+  if (!containerOf(spec).expandsVariables) return spec;
+  return editTask(spec, (task) => ({
+    ...task,
+    initContainers: task.initContainers.map((one) => ({ ...one, expandsVariables: true })),
+  }));
+}
+
 /** Only jobs have schedules. */
 function asJob(spec: ServiceSpec): ServiceSpec {
   const { job, mode } = spec;
@@ -148,6 +158,6 @@ export function withExtension(context: ServiceContext, spec: ServiceSpec): Servi
     const flags = withFullNames(context, described.flags);
     const changed = addLists(applySettings(spec, flags, nameOf), flags, {}, nameOf);
     const routes = changed.routes.map((route) => withFullRouteNames(context, route));
-    return asJob({ ...changed, routes });
+    return asJob({ ...withExpandingHooks(changed), routes });
   });
 }

@@ -157,6 +157,14 @@ const needingHost: readonly (readonly [string, string, Shape])[] = [
   ['a constraint against all workers', 'placement', placed({ constraints: ['node.id!=w1'] })],
   ['501 replicas', 'spec.mode', replicas(501)],
   ['more than half of the CPUs', 'reservations', reserving({ cpuNano: 2.1e9 })],
+  [
+    'the same by an init container',
+    'reservations',
+    second('initContainers', {
+      isPrivileged: false,
+      resources: reserving({ cpuNano: 2.1e9 }).task?.resources,
+    }),
+  ],
   ['more than half of the memory', 'reservations', reserving({ memoryBytes: 2 ** 30 + 1 })],
   ['a local volume of any name', 'mounts[0].source', mounting(VOLUME, 'cache')],
   ['a local volume of another stack', 'mounts[0].source', mounting(VOLUME, 'b_cache')],

@@ -24,6 +24,7 @@ import {
   SubnetConfig,
   VolumeBackupPolicy,
   VolumeSpec,
+  FileReference,
 } from '#proto';
 import type { PlanChangesResponse } from '#proto';
 import type { ControlHandlers } from '#manager/api/options';
@@ -164,6 +165,15 @@ test('a dependency on a service of another stack needs the host permission', asy
   const dependsOn = [ServiceDependency.create({ service: 'b_web', isOptional: true })];
   const spec = aStackService('a_web', { service: { dependsOn } });
   await onlyWithHost(t, world, 'createService', { spec });
+});
+
+test("a variable cannot have another stack's secret", async (t) => {
+  const world = await TwoStacks.make();
+  const from = (source: string) => ({
+    container: { secrets: [FileReference.create({ source, env: 'KEY' })] },
+  });
+  t.regex(await world.create(world.ann, 'a_web', from('b_key')), /^NOT_FOUND|^PERMISSION_DENIED/);
+  t.is(await world.create(root, 'a_web', from('b_key')), 'accepted');
 });
 
 test("backups cannot use another stack's secret, but a shared one", async (t) => {
