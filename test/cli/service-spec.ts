@@ -20,6 +20,7 @@ test('a service with only an image has one replica and default settings', (t) =>
           isReadOnly: false,
           tty: false,
           hasInit: false,
+          expandsVariables: false,
           oomScoreAdj: 0,
           isPrivileged: false,
           isSidecar: false,
