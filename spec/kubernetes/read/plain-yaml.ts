@@ -7,8 +7,8 @@ import type { ComposeNode, MapNode, Place, ScalarNode } from '../../compose/node
 
 const depthMax = 50;
 const linesMax = 50_000;
-/** Characters that YAML treats specially or forbids. Tabs are allowed only in literal blocks. */
-const special = /[^\t\n -~\u00a1-\u2027\u202a-\ufefe]/;
+/** Control characters and unusual white space. Tabs are allowed only in literal blocks. */
+const special = /[^\t\n -~\u00a1-\ufefe]|[^\S\t\n ]/;
 const keyPattern = /^(?:([\w./][\w./-]{0,500})|"([\w./-]{1,500})"):(?: +|$)/;
 const quoted = /^(?:'((?:[^']|'')*)'|("(?:[^"\\]|\\["\\nt])*"))(?: +#.*| *)$/;
 const plainStart = /^(?:[^-?:,[\]{}#&*!|>'"%@`]|[-?:][^ ])/;
