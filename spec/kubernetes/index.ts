@@ -10,7 +10,6 @@ import type { Context, Existing, KubernetesObject, Made, Workload } from './cont
 import { checkHook, eventsOf, hookOf, isHook, isInstalledOnce, isKept, isTest } from './hooks.ts';
 import type { Hook } from './hooks.ts';
 import { namespaceOf, selectObjects, supportTables } from './kinds.ts';
-import type { Advise } from './kinds.ts';
 import { convertIngresses } from './network/ingress.ts';
 import { convertPolicies } from './network/policies.ts';
 import { reachOf, serviceWith } from './network/reach.ts';
@@ -22,6 +21,7 @@ import { checkUnread } from './read/unread.ts';
 import { Report } from './report.ts';
 import { bindingOf } from './roles.ts';
 import { convertWorkloads } from './workloads/index.ts';
+import { workloadKinds } from './workloads/workload.ts';
 
 export type { Hook } from './hooks.ts';
 export type { Manifest } from './read/documents.ts';
@@ -139,22 +139,19 @@ interface Parts {
   readonly configs: readonly Made<StackSpec['configs'][number]>[];
 }
 
-function convertObjects(
-  context: Context,
-  options: ManifestOptions,
-  report: Report,
-  advise: Advise,
-): Parts {
+function convertObjects(context: Context, options: ManifestOptions, report: Report): Parts {
   const { workloads, secrets, configs, volumes } = convertWorkloads(context);
   // What selects a refused workload would only add confusing messages.
-  const isComplete = !report.hasProblems;
+  const isComplete = context
+    .all(...workloadKinds)
+    .every((one) => isTest(one) || !report.hasFailed(one));
   for (const workload of workloads)
     context.attempt(workload.object, () => {
       checkRoles(workload, context, options);
       if (isHook(workload.object)) checkHook(workload.object, workload.service);
     });
   const reaches = workloads.map(reachOf);
-  const network = { ...context, reaches, advise };
+  const network = { ...context, reaches };
   if (!isComplete)
     for (const { root } of context.all('Service', 'Ingress', 'NetworkPolicy')) root.ignore();
   const certificates = isComplete
@@ -169,6 +166,11 @@ function convertObjects(
 }
 
 function assemble({ stack, namespace }: Context, parts: Parts, report: Report): ConvertedManifests {
+  for (const { object, made } of parts.services.filter((one) => isTest(one.object)))
+    report.attempt(object, () => {
+      const part = { object, made: { type: 'service', name: made.name } } as const;
+      validate(StackSpec.create({ name: stack, tests: [made] }), [part]);
+    });
   const services = parts.services.filter(({ object }) => !report.hasFailed(object));
   const madeOf = <T>(list: readonly Made<T>[]): readonly T[] => list.map(({ made }) => made);
   const spec = StackSpec.create({
@@ -215,16 +217,12 @@ export function convertManifests(
   manifests: readonly Manifest[],
   options: ManifestOptions,
 ): ConvertedManifests {
-  const report = new Report();
-  const advise: Advise = (field, cause) => {
-    const value = options.switchOf?.(field.at.file);
-    return value === undefined ? cause : `${cause}; ${value} turns this object off`;
-  };
+  const report = new Report(options.switchOf);
   try {
-    const { converted, others } = selectObjects(readObjects(manifests, report), report, advise);
+    const { converted, others } = selectObjects(readObjects(manifests, report), report);
     const namespace = namespaceOf(converted, options.namespace, report);
     const context = contextOf([...converted, ...others], namespace, options, report);
-    const parts = convertObjects(context, options, report, advise);
+    const parts = convertObjects(context, options, report);
     for (const object of converted.filter((one) => !report.hasFailed(one)))
       context.attempt(object, () => {
         const problems = checkUnread(object.root, supportTables);

@@ -1,7 +1,6 @@
 /** What happens to each kind of object, and which objects take part in the conversion. */
 import { placeText } from '../compose/problem.ts';
 import { nearest } from '../suggest.ts';
-import type { Field } from './read/field.ts';
 import { networkTables } from './network/support.ts';
 import type { ReadObject } from './read/objects.ts';
 import type { Report } from './report.ts';
@@ -55,9 +54,6 @@ function supportOf({ kind, group }: ReadObject): Support | undefined {
   return rowOf(kind) ?? refused(meant === undefined ? 'remove it' : `did you mean ${meant}?`);
 }
 
-/** Adds how to get rid of the object, if that is known, to the cause of a refusal. */
-export type Advise = (field: Field, cause: string) => string;
-
 export interface Selected {
   /** Those with a table of fields. */
   readonly converted: readonly ReadObject[];
@@ -66,19 +62,14 @@ export interface Selected {
 }
 
 /** Notes or refuses the other objects. */
-export function selectObjects(
-  objects: readonly ReadObject[],
-  report: Report,
-  advise: Advise,
-): Selected {
+export function selectObjects(objects: readonly ReadObject[], report: Report): Selected {
   const converted = new Map<string, ReadObject>();
   const others: ReadObject[] = [];
   for (const object of objects) {
     const { root, title } = object;
     const { level, note } = supportOf(object) ?? { level: 'yes', note: '' };
     const first = converted.get(title);
-    if (level === 'refused')
-      report.fail(object, root.problem(advise(root, `not supported: ${note}`)));
+    if (level === 'refused') report.fail(object, root.problem(`not supported: ${note}`));
     else if (level === 'ignored') root.note(`ignored: ${note}`);
     else if (level !== 'yes') others.push(object);
     else if (first === undefined) converted.set(title, object);

@@ -1,7 +1,7 @@
 /** Collects the notes and problems of a conversion. */
 import { UsageError } from '#lib';
 import type { Place } from '../compose/node.ts';
-import { placeText, problemsIn, together } from '../compose/problem.ts';
+import { Problem, placeText, problemsIn, together } from '../compose/problem.ts';
 import type { KubernetesObject } from './context.ts';
 import { isTest } from './hooks.ts';
 import type { Field } from './read/field.ts';
@@ -11,11 +11,18 @@ interface Note {
   readonly places: Set<unknown>;
 }
 
+export type SwitchOf = (file: string) => string | undefined;
+
 export class Report {
   /** By the kind of field and the cause. */
   readonly #notes = new Map<string, Note>();
   readonly #problems: UsageError[] = [];
   readonly #failed = new Set<KubernetesObject>();
+  readonly #switchOf: SwitchOf | undefined;
+
+  constructor(switchOf?: SwitchOf) {
+    this.#switchOf = switchOf;
+  }
 
   readonly note = (field: Field, cause: string): void => {
     const text = `${placeText(field.at)}: ${field.title}: ${cause}`;
@@ -28,7 +35,7 @@ export class Report {
 
   /** A test that cannot work does not stand in the way of the application. */
   fail(object: KubernetesObject, error: UsageError): void {
-    if (!isTest(object)) this.#problems.push(error);
+    if (!isTest(object)) this.#problems.push(...problemsIn(error).map((one) => this.#advised(one)));
     else if (!this.#failed.has(object))
       for (const { message } of problemsIn(error))
         this.#add(message, `${message}; this test is left out`, object);
@@ -49,10 +56,6 @@ export class Report {
     return this.#failed.has(object);
   }
 
-  get hasProblems(): boolean {
-    return this.#problems.length > 0;
-  }
-
   get warnings(): readonly string[] {
     return [...this.#notes.values()].map(({ text, places }) =>
       places.size === 1 ? text : `${text} (and ${places.size - 1} more like it)`,
@@ -61,7 +64,17 @@ export class Report {
 
   /** Throws all problems as one. */
   check(): void {
-    if (this.hasProblems) throw together(this.#problems);
+    if (this.#problems.length > 0) throw together(this.#problems);
+  }
+
+  /** What is not supported may be a part that the chart can do without. */
+  #advised(error: UsageError): UsageError {
+    if (!(error instanceof Problem) || !error.message.includes(': not supported')) return error;
+    const value = this.#switchOf?.(error.at.file);
+    const cause = error.message.slice(placeText(error.at).length + 2);
+    return value === undefined
+      ? error
+      : new Problem(error.at, `${cause}; ${value} turns this object off`);
   }
 
   #add(key: string, text: string, place: unknown): void {

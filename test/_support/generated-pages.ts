@@ -1,10 +1,13 @@
-/** The pages of the manual that come from the code: help texts, metrics, alerts and roles. */
+/** The pages of the manual that come from the code: help texts, metrics, alerts, roles and Kubernetes' fields. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { helpText } from '#daemon/options/options';
 import { permissions, roles as ranks } from '#manager/api/roles/permissions';
 import { tsctlHelp } from '#packaging/help-texts';
+import { otherKinds, supportTables } from '#spec/kubernetes/kinds';
+import { yes } from '#spec/kubernetes/support';
+import type { SupportTable } from '#spec/kubernetes/support';
 import { readMetrics } from './compatibility/metric-promises.ts';
 
 const project = join(import.meta.dirname, '../..');
@@ -73,10 +76,34 @@ function roles(): string {
   return text;
 }
 
+/** Fields that share level and note share a row. */
+function kubernetes(): string {
+  const rowsOf = (table: SupportTable): string => {
+    const groups = Map.groupBy(Object.entries(table), ([, { level, note }]) => level + note);
+    const rows = [...groups.values()].map((fields) => {
+      const { level, note } = fields[0]?.[1] ?? yes;
+      const names = fields.map(([path, { except = [] }]) =>
+        except.length === 0 ? `\`${path}\`` : `\`${path}\` other than ${except.join(', ')}`,
+      );
+      return { level, text: row(names.join(', '), level, note) };
+    });
+    const levels = ['yes', 'translated', 'no effect', 'ignored', 'refused'];
+    return levels
+      .flatMap((one) => rows.filter(({ level }) => level === one).map(({ text }) => text))
+      .join('');
+  };
+  const sections = Object.entries(supportTables).map(
+    ([name, table]) =>
+      `\n### ${/^[A-Z]/.test(name) ? name : `Fields of a ${name}`}\n\n${head('field', 'support', 'note')}${rowsOf(table)}`,
+  );
+  const others = `${head('kind or API group', 'support', 'note')}${rowsOf(otherKinds)}`;
+  return `${sections.join('')}\n### Other kinds\n\n${others}`;
+}
+
 /** By path. What stands before the mark in a page is written by hand. */
 export async function generatedPages(): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
-  for (const [name, generate] of Object.entries({ commands, monitoring, roles })) {
+  for (const [name, generate] of Object.entries({ commands, kubernetes, monitoring, roles })) {
     const path = join(project, `docs/${name}.md`);
     const [introduction] = readFileSync(path, 'utf8').split(mark);
     pages.set(path, `${introduction}${mark}${await generate()}`);

@@ -204,12 +204,13 @@ function convertIngress(
     if (!isSecure || annotated.redirects === false)
       addRoute(field, { ...route, isPlainHttp: true }, backend, context);
   };
-  const noHost = 'routes are found by name: add a rule with a host, such as app.example.com';
+  const noHost =
+    'not supported: a route needs a name: add a rule with a host, such as app.example.com';
   const rules = spec.get('rules').items();
   const rooted = new Set<string>();
   changeAll(rules, (rule) => {
     const host = asciiHost(rule.get('host').text() ?? '');
-    if (host === '') throw rule.problem(context.advise(rule, `has no host, but ${noHost}`));
+    if (host === '') throw rule.problem(noHost);
     for (const entry of rule.get('http', 'paths').items()) {
       const where = pathOf(entry, annotated);
       if (where.path === '') rooted.add(host);
@@ -218,7 +219,7 @@ function convertIngress(
   });
   const fallback = spec.get('defaultBackend');
   if (fallback.isEmpty) return;
-  if (rules.length === 0) throw fallback.problem(context.advise(fallback, noHost));
+  if (rules.length === 0) throw fallback.problem(noHost);
   const backend = backendAt(fallback, context);
   fallback.note('serves only the hosts of the rules');
   for (const rule of rules) {

@@ -86,10 +86,7 @@ function policyOf(object: KubernetesObject, context: NetworkContext): Policy | u
   egress.ignore();
   if ((types.length === 0 ? !egress.isEmpty : types.includes('Egress')) && !isOpen)
     throw egress.problem(
-      context.advise(
-        egress,
-        'not supported: outgoing connections cannot be limited: remove the rules, and Egress from policyTypes',
-      ),
+      'not supported: outgoing connections cannot be limited: remove the rules, and Egress from policyTypes',
     );
   const rules = spec
     .get('ingress')
@@ -148,12 +145,7 @@ function limitsSources(rules: readonly Rule[], reach: Reach): boolean {
 }
 
 /** Connections from outside the cluster do not come through the namespace's network. */
-function checkOutside(
-  { object }: Policy,
-  rules: readonly Rule[],
-  reach: Reach,
-  { advise }: NetworkContext,
-): void {
+function checkOutside({ object }: Policy, rules: readonly Rule[], reach: Reach): void {
   const { root } = object;
   const { title } = reach.workload.object;
   const world = rules.filter(({ openTo }) => openTo === 'world');
@@ -162,10 +154,7 @@ function checkOutside(
   );
   if (closed !== undefined)
     throw root.problem(
-      advise(
-        root,
-        `limits who may use port ${closed.targetPort} of ${title}, but a published port is open to every client: do not publish it, or open it in the policy`,
-      ),
+      `not supported: it limits who may use port ${closed.targetPort} of ${title}, but a published port is open to every client: do not publish it, or open it in the policy`,
     );
   if (reach.routes.some(({ targetPort }) => !covers(world, reach, 'TCP', targetPort)))
     root.note('does not apply to the requests that come through an Ingress');
@@ -179,7 +168,7 @@ function apply(
 ): void {
   const rules = policies.flatMap((policy) => policy.rules);
   const { object, ports, service } = reach.workload;
-  checkOutside(first, rules, reach, context);
+  checkOutside(first, rules, reach);
   const ported = rules.find((rule) => rule.ports !== undefined)?.field.get('ports');
   const closed = ports.filter(
     ({ protocol, port }) => !covers(rules, reach, protocolName(protocol), port),

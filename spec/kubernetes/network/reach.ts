@@ -3,7 +3,6 @@ import { EndpointSpec, NetworkAttachmentConfig } from '#proto';
 import type { DnsName, MappedPort, PortConfig, Route, ServiceSpec } from '#proto';
 import { namespaceNetwork } from '../../namespace.ts';
 import type { Context, Workload } from '../context.ts';
-import type { Advise } from '../kinds.ts';
 
 export interface Reach {
   readonly workload: Workload;
@@ -18,7 +17,6 @@ export interface Reach {
 
 export interface NetworkContext extends Context {
   readonly reaches: readonly Reach[];
-  readonly advise: Advise;
 }
 
 export const reachOf = (workload: Workload): Reach => ({

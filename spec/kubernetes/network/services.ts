@@ -85,7 +85,7 @@ const internalAnnotation =
   /load-?balancer.*(?:internal|source-ranges|private)|allowed-?(?:ips|cidrs)/i;
 
 /** A load balancer that is meant for few must not become a port on every node. */
-function checkPublic({ root, annotations }: KubernetesObject, { advise }: NetworkContext): void {
+function checkPublic({ root, annotations }: KubernetesObject): void {
   const ranges = root.get('spec', 'loadBalancerSourceRanges');
   const limited = Object.entries(annotations).find(
     ([key, value]) =>
@@ -95,7 +95,7 @@ function checkPublic({ root, annotations }: KubernetesObject, { advise }: Networ
   const isLimited = !ranges.isEmpty && !ranges.texts().includes('0.0.0.0/0');
   const field = isLimited ? ranges : limited && root.get('metadata', 'annotations', limited[0]);
   const cause = 'published ports are open to every client: remove it, or use the type ClusterIP';
-  if (field !== undefined) throw field.problem(advise(field, `not supported: ${cause}`));
+  if (field !== undefined) throw field.problem(`not supported: ${cause}`);
   const other = Object.keys(annotations).find((key) => /load-?balancer|metallb/i.test(key));
   if (other !== undefined)
     root
@@ -144,7 +144,7 @@ function publishAll(
   context: NetworkContext,
 ): void {
   const spec = object.root.get('spec');
-  if (type === 'LoadBalancer') checkPublic(object, context);
+  if (type === 'LoadBalancer') checkPublic(object);
   else for (const key of ['loadBalancerSourceRanges', 'loadBalancerClass']) spec.get(key).ignore();
   for (const port of ports) {
     const field = port.field.get('nodePort');

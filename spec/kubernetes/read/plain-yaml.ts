@@ -102,14 +102,15 @@ class Reader {
     return { kind: 'list', items, at };
   }
 
-  /** Also `{}` and `[]`. `indent` is that of the collection that contains it. */
+  /** Also `{}` and simple lists in brackets. `indent` is that of the collection that contains it. */
   #scalar(indent: number, start: number): ComposeNode {
     const at = this.#place(start);
     const written = this.#line().slice(start).trimEnd();
     this.#row++;
-    if (written === '|' || written === '|-') return stringAt(this.#literal(indent, written), at);
+    if (/^\|[-+]?$/.test(written)) return stringAt(this.#literal(indent, written), at);
     if (written === '{}') return { kind: 'map', entries: new Map(), at };
     if (written === '[]') return { kind: 'list', items: [], at };
+    if (written.startsWith('[')) return flowList(written, at);
     if (!plainStart.test(written)) {
       const [, single, double] = (written.length < 10_000 ? quoted.exec(written) : null) ?? [];
       if (single !== undefined) return stringAt(single.replaceAll("''", "'"), at);
@@ -131,10 +132,12 @@ class Reader {
       if (indentOf(line) < Math.min(indent, line.length)) break;
       lines.push(line.slice(indent));
     }
+    const end = lines.length - Number(this.#row === this.#lines.length && lines.at(-1) === '');
     while (lines.at(-1) === '') lines.pop();
     // Whether white space at the end is content has rules of its own.
     if (lines.at(-1)?.trim() === '') throw new Unusual();
-    return lines.join('\n') + (header === '|' ? '\n' : '');
+    const breaks = header === '|+' ? end - lines.length + 1 : Number(header === '|');
+    return lines.join('\n') + '\n'.repeat(breaks);
   }
 }
 
@@ -142,6 +145,19 @@ function indentOf(line: string, from = 0): number {
   let column = from;
   while (line.charCodeAt(column) === 32) column++;
   return column;
+}
+
+/** As in `["sh", "-c"]`: quoted items without escapes, in one line. */
+function flowList(written: string, at: Place): ComposeNode {
+  const item = / *(?:"([^"\\]*)"|'([^']*)') *(,|\]$)/y;
+  item.lastIndex = 1;
+  const items: ComposeNode[] = [];
+  for (let match = item.exec(written); match !== null; match = item.exec(written)) {
+    const column = at.column + indentOf(written, match.index);
+    items.push(stringAt(match[1] ?? match[2] ?? '', { ...at, column }));
+    if (match[3] === ']') return { kind: 'list', items, at };
+  }
+  throw new Unusual();
 }
 
 const stringAt = (text: string, at: Place): ScalarNode => ({

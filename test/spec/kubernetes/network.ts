@@ -1,0 +1,251 @@
+import test from 'ava';
+import { DnsNameKind } from '#proto';
+import { routeUrl } from '#spec/service/route-url';
+import { routeOptions } from '#spec/service/syntax/route';
+import { convert, object, refusal, service, serviceOf, workload } from '#test/_support/manifests';
+
+const web = [workload('web'), service('web')];
+
+test('Services become names and mapped ports of the workloads that they select', (t) => {
+  const headless = { selector: { app: 'db' }, clusterIP: 'None', publishNotReadyAddresses: true };
+  const result = convert([
+    workload('db', { kind: 'StatefulSet', spec: { serviceName: 'peers' } }),
+    service('db', { sessionAffinity: 'ClientIP' }),
+    service('peers', { ...headless, ports: [{ name: 'gossip', port: 7000 }] }),
+    object('Service', 'mail', {
+      spec: { type: 'ExternalName', externalName: 'Mail.example.com.' },
+    }),
+  ]);
+  t.deepEqual(result.warnings, []);
+  t.like(serviceOf(result, 'db')?.endpoint, {
+    dnsNames: [
+      { name: 'db', kind: DnsNameKind.VIP, taskPrefix: '' },
+      { name: 'mail', kind: DnsNameKind.EXTERNAL, target: 'mail.example.com' },
+      { name: 'peers', kind: DnsNameKind.HEADLESS_ALL, taskPrefix: 'db' },
+    ],
+    portMap: [
+      { port: 80, targetPort: 8080 },
+      { name: 'gossip', port: 7000, targetPort: 7000 },
+    ],
+    sessionAffinitySeconds: 10_800,
+  });
+  const other = service('admin', {
+    selector: { app: 'web' },
+    ports: [{ port: 80, targetPort: 81 }],
+  });
+  t.regex(refusal([...web, other]), /Service\/web: .* but in Service\/admin to port 81/);
+  t.regex(convert([service('web')]).warnings.join(), /selects no workload/);
+});
+
+test("a job with the labels of a server does not get the server's name", (t) => {
+  const job = workload('web', {
+    kind: 'Job',
+    pod: { restartPolicy: 'Never' },
+    metadata: { name: 'seed' },
+  });
+  t.deepEqual(serviceOf(convert([...web, job]), 'seed')?.endpoint?.dnsNames, []);
+});
+
+const path = (at = '/', pathType = 'Prefix') => ({
+  path: at,
+  pathType,
+  backend: { service: { name: 'web', port: { number: 80 } } },
+});
+
+function ingress(
+  notes: Readonly<Record<string, string>> = {},
+  spec: object = {},
+  paths = [path()],
+) {
+  const annotations = Object.fromEntries(
+    Object.entries(notes).map(([key, value]) => [
+      key.includes('/') ? key : `nginx.ingress.kubernetes.io/${key}`,
+      value,
+    ]),
+  );
+  const rules = [{ host: 'Shop.example.com', http: { paths } }];
+  return object('Ingress', 'in', { spec: { rules, ...spec } }, { annotations });
+}
+
+test('load balancers and node ports are published, unless they are meant for few', (t) => {
+  const published = (spec: object, ...more: readonly object[]) =>
+    serviceOf(
+      convert([workload('web'), service('web', spec), ...more]),
+      'web',
+    )?.endpoint?.ports.map(({ publishedPort, targetPort }) => `${publishedPort}:${targetPort}`);
+  const type = 'LoadBalancer';
+  t.deepEqual(published({}), []);
+  t.deepEqual(published({ type }), ['80:8080']);
+  t.deepEqual(published({ type }, ingress()), ['0:8080']);
+  t.deepEqual(published({ type: 'NodePort', ports: [{ port: 81, nodePort: 30_081 }] }), [
+    '30081:81',
+  ]);
+  for (const limited of [
+    service('web', { type, loadBalancerSourceRanges: ['10.0.0.0/8'] }),
+    service(
+      'web',
+      { type },
+      { annotations: { 'networking.gke.io/load-balancer-type': 'Internal' } },
+    ),
+    service(
+      'web',
+      { type },
+      { annotations: { 'service.beta.kubernetes.io/azure-load-balancer-internal': 'true' } },
+    ),
+  ])
+    t.regex(refusal([workload('web'), limited]), /published ports are open to every client/);
+});
+
+const routesOf = (...objects: readonly object[]): readonly string[] =>
+  (serviceOf(convert([...web, ...objects]), 'web')?.routes ?? []).map((route) =>
+    [`${routeUrl(route)}=${route.targetPort}`, ...routeOptions(route)].join(),
+  );
+
+test('an Ingress becomes routes, with HTTPS for the hosts under tls', (t) => {
+  const tls = { tls: [{ hosts: ['*.example.com'], secretName: 'cert' }] };
+  const secret = object('Secret', 'cert', { stringData: { 'tls.crt': 'CHAIN', 'tls.key': 'KEY' } });
+  const issued = ingress({ 'cert-manager.io/cluster-issuer': 'le' }, tls);
+  t.deepEqual(routesOf(ingress({}, {}, [path('/api/'), path('/*', 'ImplementationSpecific')])), [
+    'http://shop.example.com/api=8080',
+    'http://shop.example.com=8080',
+  ]);
+  t.deepEqual(routesOf(issued), ['https://shop.example.com=8080']);
+  t.deepEqual(convert([...web, issued]).warnings, []);
+  t.deepEqual(routesOf(ingress({ 'ssl-redirect': 'false' }, tls), secret), [
+    'https://shop.example.com=8080,certificate=shop_cert.tls.pem',
+    'http://shop.example.com=8080',
+  ]);
+  t.is(
+    new TextDecoder().decode(convert([...web, issued, secret]).spec.secrets.at(-1)?.data),
+    'CHAIN\nKEY',
+  );
+  t.regex(
+    refusal([...web, ingress({}, { rules: [{ http: { paths: [path()] } }] })]),
+    /a route needs a name/,
+  );
+  t.regex(refusal([workload('web'), ingress()]), /there is no Service\/web/);
+});
+
+test("ingress-nginx's annotations become options of the routes", (t) => {
+  const users = object('Secret', 'users', { stringData: { auth: 'a:{SHA}x' } });
+  const cases: readonly (readonly [Readonly<Record<string, string>>, string, string?])[] = [
+    [{ 'backend-protocol': 'GRPC' }, 'protocol=h2c'],
+    [{ 'rewrite-target': '/$2' }, 'strip-prefix', '/api(/|$)(.*)'],
+    [{ 'auth-type': 'basic', 'auth-secret': 'users' }, 'basic-auth=shop_users.auth'],
+    [
+      { 'auth-url': 'http://web.default.svc.cluster.local/ok' },
+      'forward-auth=http://shop_web:8080/ok',
+    ],
+    [{ 'auth-url': 'https://sso.example/ok' }, 'forward-auth=https://sso.example/ok'],
+    [{ 'whitelist-source-range': '10.0.0.0/8, 192.0.2.7' }, 'allow=10.0.0.0/8,allow=192.0.2.7'],
+    [{ 'limit-rps': '10' }, 'rate-limit=50/5s'],
+    [{ affinity: 'cookie', 'session-cookie-name': 'id' }, 'sticky=id'],
+  ];
+  for (const [annotations, options, at = '/api'] of cases)
+    t.deepEqual(routesOf(ingress(annotations, {}, [path(at)]), users), [
+      `http://shop.example.com/api=8080,${options}`,
+    ]);
+  t.regex(
+    convert([...web, ingress({ 'enable-cors': 'true' })]).warnings.join(),
+    /enable-cors: ignored/,
+  );
+});
+
+test('what limits access to an Ingress, and cannot be honoured, is refused', (t) => {
+  const cases: readonly Readonly<Record<string, string>>[] = [
+    { 'auth-type': 'digest', 'auth-secret': 'users' },
+    { 'auth-secret': 'users' },
+    { 'auth-url': 'https://$host/oauth2/auth' },
+    { 'auth-url': 'http://sso.other.svc/auth' },
+    { 'auth-tls-secret': 'default/ca' },
+    { 'denylist-source-range': '192.0.2.0/24' },
+    { 'allowlist-source-range': '10.0.0.0/8', 'whitelist-source-range': '10.1.0.0/16' },
+    { 'server-snippet': 'location /admin { deny all; }' },
+    { 'traefik.ingress.kubernetes.io/router.middlewares': 'default-sso@kubernetescrd' },
+    { 'alb.ingress.kubernetes.io/scheme': 'internal' },
+    { 'alb.ingress.kubernetes.io/inbound-cidrs': '10.0.0.0/8' },
+    { 'haproxy.org/allow-list': '10.0.0.0/8' },
+    { 'kubernetes.io/ingress.class': 'nginx-internal' },
+    { 'rewrite-target': '/public/$1' },
+  ];
+  for (const annotations of cases)
+    t.regex(
+      refusal([...web, ingress(annotations)]),
+      /^a\.yaml:\d+:\d+: Ingress\/in: metadata\.annotations/,
+      JSON.stringify(annotations),
+    );
+  t.regex(
+    refusal([...web, ingress({}, { ingressClassName: 'private' })]),
+    /ingressClassName: not supported/,
+  );
+  t.regex(refusal([...web, ingress({}, {}, [path('/v[12]')])]), /a path is a prefix/);
+  const open = { ...ingress(), metadata: { name: 'open' } };
+  t.regex(
+    refusal([...web, open, ingress({ 'whitelist-source-range': '10.0.0.0/8' })]),
+    /is also served by/,
+  );
+});
+
+const policy = (spec: object) =>
+  object('NetworkPolicy', 'p', { spec: { podSelector: { matchLabels: { app: 'db' } }, ...spec } });
+const pods = [workload('db'), workload('web'), workload('other')];
+const fromWeb = { podSelector: { matchLabels: { app: 'web' } } };
+
+test('a NetworkPolicy that limits the sources isolates its workloads', (t) => {
+  const admitted = (...ingress: readonly object[]): string => {
+    const result = convert([...pods, policy({ ingress })]);
+    t.false(serviceOf(result, 'web')?.task?.networks[0]?.isIsolated);
+    const db = serviceOf(result, 'db');
+    return db?.task?.networks[0]?.isIsolated === true ? db.allowFrom.join() : 'all';
+  };
+  const namespace = (name: string) => ({
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
+  });
+  t.is(admitted(), '');
+  t.is(admitted({}), 'all');
+  t.is(admitted({ from: [{ podSelector: {} }] }), 'all');
+  t.is(admitted({ from: [namespace('default')] }), 'all');
+  t.is(admitted({ from: [namespace('monitoring')] }), '');
+  t.is(admitted({ from: [{ ...fromWeb, ...namespace('monitoring') }] }), '');
+  t.is(admitted({ from: [{ ipBlock: { cidr: '10.0.0.0/8' } }, fromWeb] }), 'shop_web');
+  t.is(
+    admitted({ from: [fromWeb], ports: [{ port: 8080 }] }, { ports: [{ port: 9187 }] }),
+    'shop_web',
+  );
+  t.is(
+    admitted({ from: [fromWeb], ports: [{ port: 8080 }] }, { ports: [{ port: 'http' }] }),
+    'all',
+  );
+});
+
+test('what a NetworkPolicy closes and the cluster cannot is reported', (t) => {
+  const notes = (spec: object, ...more: readonly object[]) =>
+    convert([...pods, policy(spec), ...more]).warnings.join('\n');
+  const open = { ingress: [{}], policyTypes: ['Ingress', 'Egress'] };
+  t.is(notes({ ...open, egress: [{}] }), '');
+  t.regex(
+    notes({ ingress: [{ ports: [{ port: 1 }] }] }),
+    /reaches all ports, also 8080 of Deployment\/db/,
+  );
+  t.regex(notes({ podSelector: {} }), /applies to this stack only/);
+  t.regex(notes({ podSelector: { matchLabels: { app: 'gone' } } }), /selects no workload/);
+  t.regex(
+    notes({ podSelector: fromWeb.podSelector }, service('web'), ingress()),
+    /through an Ingress/,
+  );
+  for (const spec of [
+    open,
+    { egress: [{ ports: [{ port: 53 }] }] },
+    { egress: [{ to: [fromWeb] }] },
+  ])
+    t.regex(refusal([...pods, policy(spec)]), /outgoing connections cannot be limited/);
+  t.regex(
+    refusal([
+      ...pods,
+      policy({ ingress: [{ from: [{ podSelector: {} }] }] }),
+      service('db', { type: 'NodePort' }),
+    ]),
+    /a published port is open to every client/,
+  );
+  t.regex(refusal([...pods, policy({ ingress: [{ form: [fromWeb] }] })]), /did you mean from/);
+});
