@@ -12,7 +12,7 @@ import type { Hook } from './hooks.ts';
 import { namespaceOf, selectObjects, supportTables } from './kinds.ts';
 import { convertIngresses } from './network/ingress.ts';
 import { convertPolicies } from './network/policies.ts';
-import { reachOf, serviceWith } from './network/reach.ts';
+import { noteOtherNamespace, reachOf, serviceWith } from './network/reach.ts';
 import { convertServices } from './network/services.ts';
 import { jsonOf } from './read/documents.ts';
 import type { Manifest } from './read/documents.ts';
@@ -148,6 +148,7 @@ function convertObjects(context: Context, options: ManifestOptions, report: Repo
   for (const workload of workloads)
     context.attempt(workload.object, () => {
       checkRoles(workload, context, options);
+      noteOtherNamespace(workload, context.namespace);
       if (isHook(workload.object)) checkHook(workload.object, workload.service);
     });
   const reaches = workloads.map(reachOf);

@@ -34,6 +34,19 @@ export const isJob = ({ service }: Workload): boolean => service.mode?.kind === 
 export const isOnHost = ({ workload }: Reach): boolean =>
   workload.service.task?.networks.some(({ network }) => network === 'host') === true;
 
+/** Notes a name such as `db.other.svc` in the containers' variables or arguments. */
+export function noteOtherNamespace({ object, service }: Workload, namespace: string): void {
+  const containers = [...(service.task?.containers ?? []), ...(service.task?.initContainers ?? [])];
+  const other = containers
+    .flatMap(({ env, command, args }) => [...env, ...command, ...args])
+    .flatMap((text) => [...text.matchAll(/\.([a-z\d-]{1,63})\.svc\b/g)])
+    .find(([, name]) => name !== namespace);
+  if (other !== undefined)
+    object.root.note(
+      `names a Service in the namespace ${other[1]}, which it cannot reach: deploy both into one namespace`,
+    );
+}
+
 export function serviceWith(reach: Reach, namespace: string): ServiceSpec {
   const { service } = reach.workload;
   if (service.task === undefined || isOnHost(reach)) return service;

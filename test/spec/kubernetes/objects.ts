@@ -156,6 +156,8 @@ test('a kind of field causes one note, and the last of two equal keys counts', (
 });
 
 test('a stack has one namespace', (t) => {
+  const containers = [{ name: 'a', image: 'a:1', args: ['a.default.svc', 'db.data.svc:5432'] }];
+  t.regex(convert([workload('web', { pod: { containers } })]).warnings.join(), /namespace data, /);
   const objects = [workload('web', { metadata: { namespace: 'prod' } }), service('web')];
   t.is(convert(objects).spec.services[0]?.task?.networks[0]?.network, 'prod_namespace');
   t.regex(
