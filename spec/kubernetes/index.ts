@@ -113,7 +113,7 @@ function checkRoles(workload: Workload, context: Context, options: ManifestOptio
   const off = value === undefined ? 'remove the binding' : `set ${value}`;
   const override = options.rolesFlag === undefined ? '' : `, or use ${options.rolesFlag}`;
   throw root.problem(
-    `needs the Kubernetes API, which does not exist here (${bound.binding.title} grants ${bound.grant}): if it works without, ${off}${override}`,
+    `needs the Kubernetes API, which does not exist here (${bound.binding.title} grants ${bound.grant}): if it can do without the API, ${off}${override}`,
   );
 }
 

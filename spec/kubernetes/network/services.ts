@@ -177,7 +177,9 @@ function addNames({ root, name }: KubernetesObject, reaches: readonly Reach[]): 
     const isOwn = workload.subdomain === name;
     const isSet = isOwn && workload.object.kind === 'StatefulSet';
     const hostname = workload.pod.get('hostname').text() ?? '';
-    if (isSet && kind === DnsNameKind.VIP)
+    const { mode } = workload.service;
+    const hasPeers = mode?.kind === 'replicated' && mode.replicated.replicas > 1;
+    if (isSet && hasPeers && kind === DnsNameKind.VIP)
       root.note(
         `is not headless, so the pods of ${workload.object.title} have no names of their own`,
       );
