@@ -276,7 +276,8 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
   '--network <network>': {
     create: 'attach to a network',
     add: 'add or update a network attachment',
-    details: ': NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS with one ip per slot',
+    details:
+      ': NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS,isolated with one ip per slot',
     remove: 'remove a network attachment',
   },
   '--allow-from <service>': {

@@ -75,10 +75,9 @@ export function convertChart(
   options: Omit<ManifestOptions, 'switchOf'>,
 ): ConvertedManifests {
   const switchOf = (file: string): string | undefined => {
-    const [source] = folders.flatMap(({ path, files }) =>
-      file.startsWith(`${path}/`) ? (files.get(file.slice(path.length + 1)) ?? []) : [],
-    );
-    return source && chartSwitch(file, decoded(source));
+    const folder = folders.findLast(({ path }) => file.startsWith(`${path}/`));
+    const source = folder?.files.get(file.slice(folder.path.length + 1));
+    return source && chartSwitch(file, decoded(source), folder?.condition);
   };
   const manifests = [...crds, ...documents].map(({ path, text }) => ({ file: path, text }));
   return convertManifests(manifests, { ...options, switchOf });

@@ -23,6 +23,8 @@ export interface RenderedFile {
 export interface ChartFolder {
   readonly path: string;
   readonly files: ChartFiles;
+  /** The value that turns this dependency off, as its parent names it. Empty if it has none. */
+  readonly condition: string;
 }
 
 export interface RenderedChart {
@@ -97,9 +99,18 @@ const inOrder = (all: readonly ChartTemplate[]): readonly ChartTemplate[] =>
   all.toSorted((a, b) => depthOf(b) - depthOf(a) || (a.path < b.path ? 1 : -1));
 
 /** The chart itself comes first. */
-const foldersOf = ({ chart, charts }: ResolvedChart, path: string): readonly ChartFolder[] => [
-  { path, files: chart.files },
-  ...charts.flatMap((one) => foldersOf(one, `${path}/charts/${one.name}`)),
+const foldersOf = (
+  { chart, charts }: ResolvedChart,
+  path: string,
+  condition = '',
+): readonly ChartFolder[] => [
+  { path, files: chart.files, condition },
+  ...charts.flatMap((one) => {
+    const listed = chart.metadata.dependencies.find(
+      ({ alias, name }) => (alias || name) === one.name,
+    );
+    return foldersOf(one, `${path}/charts/${one.name}`, listed?.condition.split(',')[0]?.trim());
+  }),
 ];
 
 const isBlank = (text: string): boolean =>

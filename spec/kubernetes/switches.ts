@@ -13,21 +13,22 @@ function requiredValues(condition: string): readonly string[] {
 
 /**
  * As in `rbac.create=false`: a value that is a condition of every object in the template. `path` is the template's, as in
- * `shop/charts/redis/templates/role.yaml`.
+ * `shop/charts/redis/templates/role.yaml`. Failing that, `condition`, with which the parent turns the whole chart off.
  */
-export function chartSwitch(path: string, source: string): string | undefined {
+export function chartSwitch(path: string, source: string, condition = ''): string | undefined {
   const open: (readonly string[])[] = [];
   let common: readonly string[] | undefined;
   const tokens = /\{\{-?\s*(if|else|end|range|with|define|block)\b([^}]*?)-?\}\}|^kind:/gm;
-  for (const [, word, condition = ''] of source.matchAll(tokens)) {
+  for (const [, word, test = ''] of source.matchAll(tokens)) {
     if (word === 'end' || word === 'else') open.pop();
     if (word === undefined)
       common = (common ?? open.flat()).filter((one) => open.flat().includes(one));
-    else if (word !== 'end') open.push(word === 'if' ? requiredValues(condition.trim()) : []);
+    else if (word !== 'end') open.push(word === 'if' ? requiredValues(test.trim()) : []);
   }
   // The narrowest one, rather than the one for the whole component.
   const value = common?.findLast((one) => /rbac/i.test(one)) ?? common?.at(-1);
   const charts = [...path.matchAll(/(?:^|\/)charts\/([^/]+)/g)].map(([, name]) => `${name}.`);
-  const prefix = value?.startsWith('global.') === true ? '' : charts.join('');
-  return value === undefined ? undefined : `${prefix}${value}=false`;
+  if (value !== undefined)
+    return `${value.startsWith('global.') ? '' : charts.join('')}${value}=false`;
+  return condition === '' ? undefined : `${charts.slice(0, -1).join('')}${condition}=false`;
 }

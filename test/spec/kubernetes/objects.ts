@@ -236,6 +236,7 @@ test('a refusal names the value that every object of the template depends on', (
     'db.rbac.create=false',
   );
   t.is(switchOf('or .Values.a.enabled .Values.b.enabled'), undefined);
+  t.is(chartSwitch('a/charts/b/charts/c/templates/d.yaml', 'kind: Pod', 'c.on'), 'b.c.on=false');
   t.is(switchOf('not .Values.a.enabled'), undefined);
   t.is(switchOf('.Values.a.enabled', 'kind: Role\n'), undefined);
   t.is(switchOf('.Values.a.enabled }}{{ else'), undefined);
