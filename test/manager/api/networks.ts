@@ -1,5 +1,6 @@
 import test from 'ava';
 import { checkedClusterSpec } from '#manager/cluster/write-cluster';
+import { serviceOn } from '#manager/dispatcher/network-content';
 import {
   ClusterSpec,
   CreateNetworkRequest,
@@ -290,6 +291,21 @@ test('two services may publish the same host port', async (t) => {
   const endpoint = EndpointSpec.create({ ports: [{ ...ingress, mode: PublishMode.HOST }] });
   t.is(await put(own, aSpec({ name: 'a', endpoint })), 'accepted');
   t.is(await put(own, aSpec({ name: 'b', endpoint })), 'accepted');
+});
+
+test('a single service can be isolated only on a network with a namespace', async (t) => {
+  const own = await withNetwork();
+  t.regex(
+    await put(own, on([{ network: 'ov', isIsolated: true }])),
+    /needs a network with a namespace/,
+  );
+  await create(own, { name: 'prod', namespace: 'prod' });
+  t.is(await put(own, on([{ network: 'prod', isIsolated: true }])), 'accepted');
+  const published = own.store.view((tx) => {
+    const service = tx.serviceByName('web');
+    return service && serviceOn(service.spec?.task?.networks[0]?.network ?? '', service, tx);
+  });
+  t.true(published?.isIsolated);
 });
 
 test('changing networks replaces the tasks; changing allowed services does not', async (t) => {

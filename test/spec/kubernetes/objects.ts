@@ -42,7 +42,8 @@ test('what a cluster adds to objects changes nothing', (t) => {
     ownerReferences: [{ kind, name, controller: true }],
   });
   const container = {
-    ...workload('web').spec.template.spec.containers[0],
+    name: 'web',
+    image: 'app:1',
     ports: [{ name: 'http', containerPort: 8080, protocol: 'TCP' }],
     imagePullPolicy: 'IfNotPresent',
     resources: {},
