@@ -79,3 +79,5 @@ export type { NetworkDiagnostics } from './requests/network-diagnostics.ts';
 export { genericCounts } from './task/generic-resources.ts';
 export type { GenericResources } from './task/generic-resources.ts';
 export type { TaskView } from './task/task-record.ts';
+export { TaskSockets } from './host/task-sockets-io.ts';
+export { SocketRelay } from './session/socket-relay-io.ts';

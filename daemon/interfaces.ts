@@ -98,6 +98,8 @@ export interface AgentParameters extends Basics {
   readonly sessionSocketFor: SocketFor;
   /** For `NodeStream`s. */
   readonly streamSocketFor: SocketFor;
+  /** For the connections to tasks' sockets. */
+  readonly taskSocketFor: SocketFor;
   readonly managerAddresses: readonly string[];
   /** Digest of the root CA that signed this node's current certificate. */
   readonly certificateRoot: () => string;

@@ -15,7 +15,12 @@ import { splitHostPort } from './options/addresses.ts';
 import { Daemon } from './daemon.ts';
 import type { DaemonOptions } from './daemon.ts';
 import { addressTowards, hostAddresses } from './options/host-addresses-io.ts';
-import { dockerAnswerer, DockerSocket, lazyDockerApi } from './api/docker-socket-io.ts';
+import {
+  dockerAnswerer,
+  taskApiLoader,
+  DockerSocket,
+  lazyDockerApi,
+} from './api/docker-socket-io.ts';
 import { MetricsServer } from './api/metrics-server-io.ts';
 import { warningText } from './api/node-info.ts';
 import { requestCertificate } from './tls/certificate-requests-io.ts';
@@ -61,7 +66,8 @@ export async function run(parts: RunOptions): Promise<Running> {
     const makeManager: MakeStoredManager = (parameters) =>
       make({ ...parameters, storeName: store, etcd });
     const answerDocker = dockerAnswerer(() => ({ ...served, dockerApi }));
-    return (own) => new ManagerServer({ ...own, makeManager, answerDocker });
+    const loadTaskApi = taskApiLoader(() => ({ ...served, dockerApi }));
+    return (own) => new ManagerServer({ ...own, makeManager, answerDocker, loadTaskApi });
   };
   const unlock = await lockDirectory(options.dataDirectory, parts.clock);
   const files = await DiskNodeFiles.open(options.dataDirectory, parts.random);

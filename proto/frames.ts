@@ -11,6 +11,12 @@ export const raftLinkProtocol = 'tessera-raft/1';
 /** Protocol of streams between nodes: see `node-stream-io.ts`. */
 export const streamProtocol = 'tessera-stream/1';
 
+/**
+ * Protocol of a connection to a task's socket for Docker's API, without frames: the node sends the task's id, the manager
+ * answers with one byte, and the rest is the client's HTTP.
+ */
+export const taskSocketProtocol = 'tessera-docker/1';
+
 /** Maximum size of a message, without the length prefix. */
 export const frameBytesMax = 4 << 20;
 const lengthBytes = 4;

@@ -10,8 +10,13 @@ export type Caller =
   | { readonly kind: 'node'; readonly nodeId: string; readonly role: NodeRole }
   /** With a token, or the credential of a user's device. `subjectOf` looks up who that is and what it may do. */
   | { readonly kind: 'credential'; readonly credentialId: string }
+  /** Through the task's socket for Docker's API, relayed by the node with this certificate. `subjectOf` checks both. */
+  | { readonly kind: 'task'; readonly taskId: string; readonly nodeId: string }
   /** Without a certificate: may only request the root certificate, or a certificate with a join token. */
   | { readonly kind: 'anonymous' };
+
+/** Whether the caller's rights come from the store, and so can end during a call. */
+export const isRevocable = ({ kind }: Caller): boolean => kind === 'credential' || kind === 'task';
 
 export interface CallContext {
   readonly caller: Caller;

@@ -15,6 +15,7 @@ export { formatInvitation, formatToken, parseInvitation, parseToken } from './cr
 export { audienceOf, formatLoginAddress, jobClaims, parseLoginAddress } from './credential-text.ts';
 export { formatLoginCode, tokenOfLoginCode } from './credential-text.ts';
 export type { CredentialText, LoginAddress } from './credential-text.ts';
+export { isRevocable } from './handlers.ts';
 export type { CallContext, Caller, Handlers } from './handlers.ts';
 export * from './gen/tessera.ts';
 export {
@@ -24,7 +25,10 @@ export {
   raftLinkProtocol,
   sessionProtocol,
   streamProtocol,
+  taskSocketProtocol,
 } from './frames.ts';
+export { dockerSocketPath, dockerSocketText, dockerSocketsOf } from './docker-socket.ts';
+export { isDockerSocketPath, isHostSocket } from './docker-socket.ts';
 export { compileLogFilter, hasLogFilter } from './log-filter.ts';
 export type { LineTest } from './log-filter.ts';
 export type { NodeStream } from './node-stream.ts';

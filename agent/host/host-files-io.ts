@@ -16,6 +16,7 @@ import { pathExists } from './mounts-io.ts';
 import { payloadFiles } from './payload-files-io.ts';
 import { hasReachableServer, hostsText, resolverText } from '../network/dns/resolver-file.ts';
 import { readText } from './optional-files-io.ts';
+import type { TaskSockets } from './task-sockets-io.ts';
 
 /** Volume names never begin with a dot. */
 const clusterName = '.cluster';
@@ -32,6 +33,7 @@ export function hostFiles(
   directory: string,
   payloadDirectory: string,
   log: Logger = silentLogger,
+  sockets?: TaskSockets,
 ): HostFiles {
   const payloads = payloadFiles(payloadDirectory);
   const volumesPath = join(directory, 'volumes');
@@ -65,7 +67,12 @@ export function hostFiles(
           files.resolverPath,
           resolverText(request.gateways, request.dns, hostResolverText()),
         );
-        return { ...files, payloadPaths: await payloads.write(request.taskId, request.payloads) };
+        const socketPath = request.hasSocket ? await sockets?.open(request.taskId) : undefined;
+        return {
+          ...files,
+          socketPath,
+          payloadPaths: await payloads.write(request.taskId, request.payloads),
+        };
       }),
 
     volume: (name) =>
@@ -96,10 +103,15 @@ export function hostFiles(
 
     isFile: async (path) => (await lstat(path).catch(() => undefined))?.isFile() === true,
 
-    removePayloads: (taskId) => asRuntimeError(() => payloads.remove(safeName(taskId))),
+    removePayloads: (taskId) =>
+      asRuntimeError(async () => {
+        await sockets?.remove(safeName(taskId));
+        await payloads.remove(safeName(taskId));
+      }),
 
     removeTask: (taskId) =>
       asRuntimeError(async () => {
+        await sockets?.remove(safeName(taskId));
         await payloads.remove(safeName(taskId));
         await mounts.unpin(taskId);
         await mounts.removeScratch(taskId);

@@ -16,6 +16,8 @@ export interface TaskFilesRequest {
   readonly hosts: readonly string[];
   /** Secrets and configs of its containers. */
   readonly payloads: readonly PayloadFile[];
+  /** Whether a container needs the socket for Docker's API. */
+  readonly hasSocket?: boolean;
 }
 
 /** Paths on the host of the files that every container of a task shares. */
@@ -23,6 +25,8 @@ export interface TaskFiles {
   readonly hostsPath: string;
   readonly hostnamePath: string;
   readonly resolverPath: string;
+  /** Of the socket for Docker's API, if the task has one. */
+  readonly socketPath?: string | undefined;
   /** Paths of the secrets and configs by `container/path`; on a tmpfs. */
   readonly payloadPaths: ReadonlyMap<string, string>;
 }
@@ -50,7 +54,7 @@ export interface HostFiles {
   exists(path: string): Promise<boolean>;
   /** Whether a path on a local disk is a regular file, and not a link to one. */
   isFile(path: string): Promise<boolean>;
-  /** Removes the secrets and configs of a task. */
+  /** Removes the secrets, configs and socket of a task. */
   removePayloads(taskId: string): Promise<void>;
   /** Removes the files, mounts, and anonymous and scratch volumes of a task, which need not exist. */
   removeTask(taskId: string): Promise<void>;

@@ -55,7 +55,7 @@ export function payloadFiles(directory: string): PayloadFiles {
 }
 
 /** Whether `directory` is a separate file system. */
-function isMounted(directory: string): boolean {
+export function isMounted(directory: string): boolean {
   try {
     return statSync(directory).dev !== statSync(dirname(directory)).dev;
   } catch {

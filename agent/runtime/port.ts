@@ -114,6 +114,8 @@ export interface ContainerMount {
   readonly source: string;
   readonly target: string;
   readonly isReadOnly: boolean;
+  /** bind: what the host mounts on the source later appears in the container too. */
+  readonly isSlave?: boolean;
   /** tmpfs: 0 = the kernel's default. */
   readonly sizeBytes: number;
   readonly mode: number;

@@ -149,7 +149,10 @@ const isReserved = (key: string): boolean =>
 /** The task's three files first, then the user's mounts from short to long targets, so that none hides another. */
 function mountsOf(input: ContainerPlanInput): readonly ContainerMount[] {
   const { files, container, image } = input;
-  const requested = container.spec.mounts.map((mount) => mountOf(input, mount));
+  const requested = [
+    ...container.spec.mounts.map((mount) => mountOf(input, mount)),
+    ...socketMountsOf(input),
+  ];
   const payloads = filesOf(container.spec)
     .filter((file) => !isContent(container.spec, file))
     .map(({ path }) => bind(payloadOf(input, path), path, true));
@@ -193,6 +196,14 @@ function mountOf(input: ContainerPlanInput, mount: Mount): ContainerMount {
     default:
       throw new ClusterError('INVALID_SPEC', `mount ${target}: unknown kind ${String(mount.kind)}`);
   }
+}
+
+function socketMountsOf({ files, container }: ContainerPlanInput): readonly ContainerMount[] {
+  return (container.spec.dockerSocket?.targets ?? []).map((target) => {
+    if (files.socketPath !== undefined)
+      return { ...bind(files.socketPath, target, true), isSlave: true };
+    throw new ClusterError('INTERNAL', `socket ${target} was not prepared`);
+  });
 }
 
 function volumeOf({ volumes, container }: ContainerPlanInput, target: string): string {

@@ -1,7 +1,7 @@
 /** Executes one step of `next-step.ts` on the host and writes the result into the task's record. */
 import { ClusterError, messageOf } from '#lib';
 import type { ErrorCode } from '#lib';
-import { askingContainers, forbiddenOn, PublishMode, TaskState } from '#proto';
+import { askingContainers, forbiddenOn, PublishMode, TaskState, dockerSocketsOf } from '#proto';
 import { fillValidTemplates, hasTemplates } from '#spec/template/task-templates';
 import type { TaskFacts } from '#spec/template/task-templates';
 import type { Task, TaskSpec } from '#proto';
@@ -74,6 +74,7 @@ export async function executeStep(
         gateways: host.gatewaysOf(record.task),
         dns: record.task.spec?.dns,
         hosts: record.task.spec?.hosts ?? [],
+        hasSocket: dockerSocketsOf(record.task.spec).length > 0,
         payloads: await payloadFilesOf(host, record),
       });
       return;

@@ -20,6 +20,7 @@ import { addValueFlags, chartEnvironment } from './value-flags.ts';
 import type { ValueFlags } from './value-flags.ts';
 import type { Values } from '#spec/chart/values';
 import { warner } from '../cli.ts';
+import { readDeployedSockets } from '#client/stack/deployed-sockets';
 
 export interface ReleaseFlags extends SourceFlags, ValueFlags, PlanFlags, NamespaceFlag, HooksFlag {
   readonly ignoreRoles?: boolean;
@@ -85,6 +86,7 @@ export async function installRelease(
   const options = {
     ...chartEnvironment,
     deployed,
+    readSockets: () => readDeployedSockets(connection, name),
     readProxies: () => readDeployedProxies(connection, name),
     readState: () => readNamespace(connection, place),
     ignoresRoles: flags.ignoreRoles === true,

@@ -1,6 +1,7 @@
 /** The output of `service inspect --pretty`, in docker's order. */
 import { humanMemory } from '#lib';
 import { FailureActionNames, MountKindNames, filesOf, payloadVariablesOf } from '#proto';
+import { dockerSocketText } from '#proto';
 import { RestartConditionNames, UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
 import type {
   ContainerSpec,
@@ -143,7 +144,7 @@ function testWord(test: HealthCheck['test']): string {
 }
 
 function runtimeLines(container: ContainerSpec): readonly Line[] {
-  const { security, ulimits, devices, oomScoreAdj } = container;
+  const { security, ulimits, devices, oomScoreAdj, dockerSocket: socket } = container;
   const options = [
     security?.noNewPrivileges === true ? 'no-new-privileges' : '',
     security?.isNonRoot === true ? 'non-root' : '',
@@ -154,6 +155,7 @@ function runtimeLines(container: ContainerSpec): readonly Line[] {
   return [
     ['Init', container.hasInit ? 'yes' : ''],
     ['Privileged', container.isPrivileged ? 'yes' : ''],
+    ['Docker socket', socket ? `${dockerSocketText(socket)} at ${socket.targets.join(' ')}` : ''],
     ['Security options', options.filter((option) => option !== '').join(' ')],
     ['Ulimits', ulimits.map(({ name, soft, hard }) => `${name}=${soft}:${hard}`).join(' ')],
     ['Devices', devices.map(({ source }) => source).join(' ')],

@@ -25,6 +25,8 @@ import { warner } from '../cli.ts';
 import type { LocalFile } from '#spec/compose/local-file';
 import { fullName } from '#spec/compose/only-services';
 import { buildImages, imageOfService } from '../image/build/build-images.ts';
+import { readDeployedSockets } from '#client/stack/deployed-sockets';
+import { mountsDockerSocket } from '#spec/compose/convert/docker-socket';
 
 export interface ProjectFlags {
   readonly composeFile?: readonly string[];
@@ -52,7 +54,7 @@ export function addProjectFlags(command: Command): void {
     );
 }
 
-type ClusterFacts = Pick<Sources, 'deployed' | 'proxies'>;
+type ClusterFacts = Pick<Sources, 'deployed' | 'proxies' | 'sockets'>;
 
 export interface ReadStack {
   readonly project: ComposeProject;
@@ -77,6 +79,9 @@ export async function readStack(
   const connection = await cli.connect();
   const cluster = {
     deployed: await readDeployedStack(connection, read.project.name, hasBinds),
+    sockets: mountsDockerSocket(read.project)
+      ? await readDeployedSockets(connection, read.project.name)
+      : undefined,
     proxies: hasRouters(read.project)
       ? await readDeployedProxies(connection, read.project.name)
       : undefined,

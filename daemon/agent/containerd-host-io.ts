@@ -7,6 +7,7 @@ import {
   packageHost,
   sendToDrain,
   taskGuard,
+  TaskSockets,
   tcpPeerLink,
   Upgrader,
 } from '#agent';
@@ -142,6 +143,12 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
     });
     // Before ports are published: existing firewall rules may apply to them.
     await firewalls.start();
+    const sockets = new TaskSockets(
+      join(options.runDirectory, 'sockets'),
+      (client, taskId) => basics.relay.take(client, taskId),
+      basics.log,
+    );
+    await sockets.restore();
     return {
       runtime: running.runtime,
       networks,
@@ -161,12 +168,18 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
       allowances: options,
       upgrader: new Upgrader(packageHost(options), basics.clock, version),
       openObject: openS3Object({ proxy: options.proxy, clock: basics.clock, log: basics.log }),
-      files: hostFiles(options.dataDirectory, join(options.runDirectory, 'secrets'), basics.log),
+      files: hostFiles(
+        options.dataDirectory,
+        join(options.runDirectory, 'secrets'),
+        basics.log,
+        sockets,
+      ),
       routes: hostRoutes,
       tunnelKeys: () => wireGuard.publishedKeys,
       leave: () => firewalls.leave(),
       close: async () => {
         names.close();
+        await sockets.close();
         await firewalls.stop();
         loadBalancer.close();
         await fastPath.stop();

@@ -1,6 +1,6 @@
 /** Runs the agent in the daemon: connects it to the managers, its storage and the host. */
 import { Agent, fileStorage, genericCounts, ManagerConnections, ManagerAddresses } from '#agent';
-import { requireKnownFormats, streamConnector } from '#agent';
+import { requireKnownFormats, SocketRelay, streamConnector } from '#agent';
 import type {
   GenericResources,
   HostFiles,
@@ -78,7 +78,10 @@ export interface AgentHost {
 
 /** Rejects while the host is not ready, for example because containerd is down; the caller retries. */
 export type MakeAgentHost = (
-  basics: Basics & Pick<AgentParameters, 'nodeId' | 'directory' | 'openCipher'>,
+  basics: Basics &
+    Pick<AgentParameters, 'nodeId' | 'directory' | 'openCipher'> & {
+      readonly relay: Pick<SocketRelay, 'take'>;
+    },
   signal: AbortSignal,
 ) => Promise<AgentHost>;
 
@@ -100,6 +103,7 @@ class HostedAgent implements AgentPart {
   readonly #monitor: HostMonitor | undefined;
   readonly #isRestart: (() => Promise<boolean>) | undefined;
   readonly #stopping = new AbortController();
+  readonly #relay: SocketRelay;
   #booting: Promise<void> = Promise.resolve();
   #host: AgentHost | undefined;
   #agent: Agent | undefined;
@@ -114,6 +118,12 @@ class HostedAgent implements AgentPart {
     this.#makeHost = makeHost;
     this.#monitor = options.monitor;
     this.#isRestart = options.isRestart;
+    const managers = (): readonly string[] => {
+      const { connections, addresses } = this.#managers ?? {};
+      const known = addresses?.known ?? parameters.managerAddresses;
+      return [...new Set([connections?.address ?? '', ...known])].filter((one) => one !== '');
+    };
+    this.#relay = new SocketRelay({ ...parameters, managers, socketFor: parameters.taskSocketFor });
   }
 
   get problem(): string {
@@ -185,6 +195,7 @@ class HostedAgent implements AgentPart {
       onManagerTime: (nowMs) => this.#monitor?.setManagerTime(nowMs),
       onSession: (info) => {
         host.runtime.registries?.setLogins(info.registryLogins);
+        this.#relay.leaveOthers(connections.address);
         this.#parameters.onSession(info);
       },
     });
@@ -214,7 +225,8 @@ class HostedAgent implements AgentPart {
   async #untilHost(): Promise<AgentHost> {
     const { clock, random, log } = this.#parameters;
     const { signal } = this.#stopping;
-    const make = async (): Promise<AgentHost> => await this.#makeHost(this.#parameters, signal);
+    const make = async (): Promise<AgentHost> =>
+      await this.#makeHost({ ...this.#parameters, relay: this.#relay }, signal);
     const host = await untilSuccess({ clock, signal }, make, (error, attempt) => {
       this.#problem = `this host is not ready for containers: ${messageOf(error)}`;
       log.warn('host not ready for containers', { reason: messageOf(error) });

@@ -7,9 +7,10 @@ import type { DockerOptions } from '#gateway';
 import type { DockerApi } from '#gateway/docker/index';
 import { messageOf } from '#lib';
 import { makeFolders } from '#lib/folders-io';
-import { HostProblemImpact } from '#proto';
+import { HostProblemImpact, InfoResponse, LocalState, NodeRole } from '#proto';
 import type { HostProblem } from '#proto';
 import type { Basics } from '../interfaces.ts';
+import type { LoadTaskApi } from '../manager/task-connections-io.ts';
 import { isAnswering, listenPrivately } from './local-server-io.ts';
 import type { LocalServerOptions } from './local-server-io.ts';
 
@@ -48,6 +49,25 @@ export function dockerAnswerer(
       return { connection, key: JSON.stringify(identity.caller) };
     };
     await (await dockerApi()).answer(request, to, connect, head);
+  };
+}
+
+/** For the sockets of tasks. A task is shown its own node, as a manager, and cannot act on any host. */
+export function taskApiLoader(
+  options: () => Pick<DockerSocketOptions, 'dockerApi' | 'control' | 'clock'>,
+): LoadTaskApi {
+  return async () => {
+    const { dockerApi, control, clock } = options();
+    const api = await dockerApi();
+    const { directConnection } = await import('#gateway/docker/index');
+    return (socket, identify) =>
+      api.serve(socket, async () => {
+        const { caller, address } = await identify();
+        const own = { state: LocalState.ACTIVE, role: NodeRole.MANAGER, nodeId: caller.nodeId };
+        const local = { info: async () => InfoResponse.create(own) };
+        const connection = directConnection({ caller, address, control, local, clock });
+        return { connection, key: JSON.stringify(caller), isTask: true };
+      });
   };
 }
 

@@ -70,6 +70,8 @@ function parseCaller(value: Caller): Caller {
   if (value.kind === 'local' || value.kind === 'anonymous') return { kind: value.kind };
   if (value.kind === 'credential')
     return { kind: 'credential', credentialId: String(value.credentialId) };
+  if (value.kind === 'task')
+    return { kind: 'task', taskId: String(value.taskId), nodeId: String(value.nodeId) };
   const role = value.role === NodeRole.MANAGER ? NodeRole.MANAGER : NodeRole.WORKER;
   return { kind: 'node', nodeId: String(value.nodeId), role };
 }

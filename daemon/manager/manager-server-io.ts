@@ -16,6 +16,7 @@ import {
   raftLinkProtocol,
   sessionProtocol,
   streamProtocol,
+  taskSocketProtocol,
 } from '#proto';
 import type { InitialObjects, SeedState } from '#manager';
 import { execRelay, relayedOnly } from '#manager/api/index';
@@ -29,6 +30,8 @@ import type { IncomingCall, Identified, ServeOptions } from '#proto/serve-io';
 import { splitHostPort } from '../options/addresses.ts';
 import { HostedGateway } from './hosted-gateway-io.ts';
 import { forwardedCaller, forwarding } from './leader-forwarding-io.ts';
+import { taskConnections } from './task-connections-io.ts';
+import type { LoadTaskApi } from './task-connections-io.ts';
 import { catchUp, endingWhenCutOff, throttled } from './user-calls.ts';
 import { ClientConnections } from '../tls/client-connections-io.ts';
 import { callerOf, controlPaths, isOutdated, raftCaller } from '../tls/caller-identity.ts';
@@ -55,6 +58,8 @@ export interface ManagerServerOptions extends Basics {
   readonly onLeader: (address: string) => void;
   /** Serves Docker's API on the gateway port. */
   readonly answerDocker?: DockerOptions['answer'];
+  /** Serves it for the sockets of tasks. */
+  readonly loadTaskApi?: LoadTaskApi;
   /** See `ManagerParameters`. */
   readonly onUnusable: (error: ClusterError) => void;
 }
@@ -176,6 +181,7 @@ export class ManagerServer {
     this.#server = new grpc.Server(channelOptions);
     this.#unauthenticatedServer = new grpc.Server(unauthenticatedOptions);
     this.#clientServer = new grpc.Server(clientOptions);
+    const acceptTask = taskConnections({ ...options, authenticator });
     this.#listener = new TlsListener({
       ...options,
       clients: new ClientConnections({
@@ -192,6 +198,7 @@ export class ManagerServer {
         [raftLinkProtocol, (socket, identity) => this.#onRaftLink(socket, identity)],
         [sessionProtocol, (socket, { nodeId }) => this.#onSessionLink(socket, nodeId)],
         [streamProtocol, (socket, { nodeId }) => this.#streams.accept(socket, nodeId)],
+        [taskSocketProtocol, (socket, { nodeId }) => acceptTask(socket, nodeId)],
       ]),
     });
     // Like a read, it may be repeated.

@@ -2,7 +2,13 @@
 import { Wakeup, withDeadline } from '#lib';
 import type { Clock, Ms } from '#lib';
 import type { Authenticator, Store } from '#manager';
-import { ControlService, GetReadIndexRequest, parseInvitation, parseToken } from '#proto';
+import {
+  ControlService,
+  GetReadIndexRequest,
+  parseInvitation,
+  parseToken,
+  isRevocable,
+} from '#proto';
 import type { AuthenticationService, CallContext, Handlers, RaftMembershipService } from '#proto';
 
 /** Longer than an election. */
@@ -45,7 +51,7 @@ export function endingWhenCutOff(control: Control, authenticator: Authenticator)
     if (!ControlService[name as keyof Control].responseStream) return [name, handler];
     const open = handler as StreamHandler;
     const stream: StreamHandler = (request, context) =>
-      context.caller.kind === 'credential' && context.isForwarded !== true
+      isRevocable(context.caller) && context.isForwarded !== true
         ? authenticator.whileCurrent(context, (own) => open(request, own))
         : open(request, context);
     return [name, stream];

@@ -202,6 +202,7 @@ export class Member implements MemberPart {
       channelFor: this.#channels.channelFor,
       sessionSocketFor: this.#channels.sessionSocketFor,
       streamSocketFor: this.#channels.streamSocketFor,
+      taskSocketFor: this.#channels.taskSocketFor,
       managerAddresses: this.#knownManagers(),
       certificateRoot: this.#renewer.rootDigest,
       onSession: (session) => this.#onSession(session),

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import tls from 'node:tls';
 import { managerServerName } from '#manager/ca/signer';
 import { channelOptions, grpc } from '#proto/rpc';
-import { raftLinkProtocol, sessionProtocol, streamProtocol } from '#proto';
+import { raftLinkProtocol, sessionProtocol, streamProtocol, taskSocketProtocol } from '#proto';
 import { splitHostPort } from '../options/addresses.ts';
 import type { TlsMaterial } from './peer-identity.ts';
 
@@ -65,6 +65,9 @@ export class Channels {
 
   /** Like `sessionSocketFor`, for a node stream. The connection stays open when the certificate changes. */
   readonly streamSocketFor = (address: string): Socket => this.#connect(address, streamProtocol);
+
+  /** The same for a connection to a task's socket. */
+  readonly taskSocketFor = (address: string): Socket => this.#connect(address, taskSocketProtocol);
 
   #connect(address: string, protocol: string): Socket {
     const { host, port } = splitHostPort(address, 0, 'address of a manager');

@@ -28,6 +28,7 @@ const defaultLimits = {
   /** Requests in progress, streams included. */
   requests: 2_000,
   requestsPerCaller: 1_000,
+  requestsPerTask: 64,
 };
 
 export interface DockerApiOptions extends Basics {
@@ -42,7 +43,11 @@ export interface DockerCaller {
   readonly connection: Connection;
   /** Tells callers apart. */
   readonly key: string;
+  /** Tasks together get only half of what all callers share, so that they cannot lock people out. */
+  readonly isTask?: boolean;
 }
+
+const shareOf = ({ isTask = false }: DockerCaller): number => (isTask ? 0.5 : 1);
 
 /** Called for each request; rejects to refuse it. */
 export type Identify = () => DockerCaller | Promise<DockerCaller>;
@@ -122,7 +127,7 @@ export class DockerApi {
     };
     try {
       const caller = await identify();
-      end = this.#begin(caller.key);
+      end = this.#begin(caller);
       const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(request.url ?? '') ?? [];
       const { version, rest } = splitVersion(path);
       const { name, handle, ref } = this.#table.find(request.method ?? '', rest);
@@ -150,9 +155,14 @@ export class DockerApi {
   }
 
   /** Returns the function that ends the request. */
-  #begin(key: string): () => void {
+  #begin(caller: DockerCaller): () => void {
+    const { key, isTask = false } = caller;
+    const { requests, requestsPerCaller, requestsPerTask } = this.#limits;
     const own = this.#byCaller.get(key) ?? 0;
-    if (own >= this.#limits.requestsPerCaller || this.#count >= this.#limits.requests)
+    if (
+      own >= (isTask ? requestsPerTask : requestsPerCaller) ||
+      this.#count >= requests * shareOf(caller)
+    )
       throw new ClusterError(
         'LIMIT_EXCEEDED',
         'too many requests are in progress: close streams, or try again later',
@@ -169,13 +179,19 @@ export class DockerApi {
 
   #requestOf(
     exchange: Exchange,
-    { connection, key }: DockerCaller,
+    caller: DockerCaller,
     parts: Pick<DockerRequest, 'version' | 'ref' | 'query'>,
   ): DockerRequest {
     const { clock, random, log } = this.#options;
+    const { connection, key } = caller;
     const { signal } = exchange;
     const readJson = (): Promise<unknown> =>
-      withDeadline(clock, this.#limits.jsonMs, 'sending the body', this.#readJson(exchange));
+      withDeadline(
+        clock,
+        this.#limits.jsonMs,
+        'sending the body',
+        this.#readJson(exchange, caller),
+      );
     return {
       ...parts,
       header: (name) => String(exchange.request.headers[name] ?? ''),
@@ -184,6 +200,7 @@ export class DockerApi {
       connection: endingWith(connection, signal),
       detached: connection,
       callerKey: key,
+      share: shareOf(caller),
       signal,
       clock,
       random,
@@ -191,14 +208,14 @@ export class DockerApi {
     };
   }
 
-  async #readJson(exchange: Exchange): Promise<unknown> {
+  async #readJson(exchange: Exchange, caller: DockerCaller): Promise<unknown> {
     const chunks: Uint8Array[] = [];
     let size = 0;
     try {
       for await (const chunk of exchange.body(this.#limits.jsonBytes)) {
         size += chunk.length;
         this.#receivingBytes += chunk.length;
-        if (this.#receivingBytes > this.#limits.receivingBytes)
+        if (this.#receivingBytes > this.#limits.receivingBytes * shareOf(caller))
           throw new ClusterError('LIMIT_EXCEEDED', 'too many large requests: try again later');
         chunks.push(chunk);
       }

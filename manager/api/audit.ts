@@ -1,6 +1,12 @@
 /** The audit log in the API: which calls are recorded and how, and the methods that read and append records. */
 import { ClusterError, hasCode } from '#lib';
-import { AuditRecord, ControlService, ListAuditRecordsResponse, NodeRole } from '#proto';
+import {
+  AuditRecord,
+  ControlService,
+  ListAuditRecordsResponse,
+  NodeRole,
+  isRevocable,
+} from '#proto';
 import type { AuditService, AuthenticationService, Handlers } from '#proto';
 import { isAuditOn, isOfUser, recordsSince } from '../audit/index.ts';
 import type { AuditedCall, AuditLog } from '../audit/index.ts';
@@ -41,7 +47,7 @@ export function audited(
   const { isRead, isSensitive = false } = methods[method];
   const { requestStream, responseStream } = ControlService[method];
   if (isRead && !isSensitive)
-    return given.context.caller.kind === 'credential'
+    return isRevocable(given.context.caller)
       ? withRefusals(audit, call, handlerWith(), responseStream)
       : handlerWith();
   if (responseStream) return startedStream(audit, call, handlerWith(), requestStream);

@@ -1,7 +1,7 @@
 /** The one check of every call to the control API, whichever way it came in. */
 import { ClusterError, rateLimitedLogger, withDeadline } from '#lib';
 import type { Ms } from '#lib';
-import { ControlService } from '#proto';
+import { ControlService, isRevocable } from '#proto';
 import type { CallContext, Caller } from '#proto';
 import { invalidCredential, subjectOf } from '../auth/subject.ts';
 import type { Subject } from '../auth/subject.ts';
@@ -12,6 +12,7 @@ import type { ControlHandlers, ControlOptions } from './options.ts';
 import { OpenStreams, requireStillHeld } from './roles/open-streams.ts';
 import { isPermitted, refusalOf } from './roles/permissions.ts';
 import type { AnyHandler } from './roles/scoped-calls.ts';
+import { endedTask } from '../auth/task-subject.ts';
 
 export type AuthorizeOptions = Pick<
   ControlOptions,
@@ -34,6 +35,7 @@ function describe(caller: Caller): string {
 
 function stranger(caller: Caller): ClusterError {
   if (caller.kind === 'credential') return invalidCredential();
+  if (caller.kind === 'task') return endedTask();
   return new ClusterError(
     'PERMISSION_DENIED',
     `${describe(caller)} is not authorized to use the control API: run tsctl on a manager, or with a token or an invitation`,
@@ -122,20 +124,20 @@ export function authorized<Name extends MethodName>(
   const unary =
     (method: MethodName): AnyHandler =>
     async (request, context) =>
-      context.caller.kind === 'credential'
+      isRevocable(context.caller)
         ? unaryByCredential(method, request, context)
         : handlerFor(admit(method, context, request))(request, context);
 
   const stream = (method: MethodName): AnyHandler =>
     async function* guarded(request, context) {
-      const isRevocable = context.caller.kind === 'credential';
+      const mayEnd = isRevocable(context.caller);
       const { requestStream } = ControlService[method];
-      if (isRevocable) await catchUpIfRefused(method, context);
-      if (isRevocable && requestStream) await refuseAfterFirst(method, context, request);
+      if (mayEnd) await catchUpIfRefused(method, context);
+      if (mayEnd && requestStream) await refuseAfterFirst(method, context, request);
       const call = admit(method, context, request);
       const open = (input: unknown, own: CallContext) =>
         handlerFor(call)(input, own) as AsyncIterable<unknown>;
-      if (!isRevocable) return yield* open(request, context);
+      if (!mayEnd) return yield* open(request, context);
       yield* streams.run(call.subject, context, (own, guard) =>
         open(requestStream ? guard(request as AsyncIterable<unknown>) : request, own),
       );

@@ -197,6 +197,8 @@ export function describeCaller(
   const own = caller.kind === 'credential' ? caller.credentialId : '';
   const credentialId = cleaned(subject?.credentialId ?? own);
   if (caller.kind === 'node') return { user: `node:${caller.nodeId}`, owner: '', credentialId };
+  if (caller.kind === 'task')
+    return { user: cleaned(`task:${subject?.name ?? caller.taskId}`), owner: '', credentialId };
   if (subject?.kind !== 'token')
     return { user: cleaned(subject?.name ?? ''), owner: '', credentialId };
   const provider = tx.get('provider', tx.get('credential', credentialId)?.providerId ?? '');

@@ -9,6 +9,8 @@ import { keySecret } from './secrets-io.ts';
 import { invalidCredential, subjectOf } from './subject.ts';
 import type { Subject } from './subject.ts';
 import { Throttle } from './throttle.ts';
+import { endedTask } from './task-subject.ts';
+import type { TaskCaller } from './task-subject.ts';
 
 /** A call is accepted on a state that is at most this old. */
 const callStateAgeMaxMs: Ms = 5_000;
@@ -66,6 +68,15 @@ export class Authenticator {
   authenticateKey(id: string, digest: Uint8Array, address: string): Promise<Caller> {
     const text = { pin: '', id, secret: keySecret(digest) };
     return this.#authenticate(text, { method: 'authenticate', address });
+  }
+
+  /** For a task that a node has named. Errors as above; nothing is throttled, since the node is known. */
+  async authenticateTask(caller: TaskCaller): Promise<TaskCaller> {
+    if (this.#contact.ageMs <= callStateAgeMaxMs && this.subjectOf(caller)) return caller;
+    await this.#refresh();
+    if (this.subjectOf(caller)) return caller;
+    this.#log.warn("a task's socket was refused", { taskId: caller.taskId, nodeId: caller.nodeId });
+    throw endedTask();
   }
 
   #authenticate(text: CredentialText | undefined, attempt: RefusedAttempt): Promise<Caller> {

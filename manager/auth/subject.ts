@@ -6,17 +6,20 @@ import type { Caller, Credential, Grant, User } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { adminGrant, commonGrants } from './grants.ts';
 import { grantsOfGroups, providerOf } from './provider-rules.ts';
+import { endedTask, taskSubject } from './task-subject.ts';
 
 export interface Subject {
   /** `root` uses the local socket, `manager` a manager's certificate. A session is whoever has made its link. */
-  readonly kind: 'root' | 'manager' | 'user' | 'token';
-  /** Of the user or the token; `root`; the manager's node id. */
+  readonly kind: 'root' | 'manager' | 'user' | 'token' | 'task';
+  /** Of the user, the token or the task; `root`; the manager's node id. */
   readonly name: string;
   /** May be empty: a user can have no role. */
   readonly grants: readonly Grant[];
   /** The user, or the owner of the token. */
   readonly userId?: string;
   readonly credentialId?: string;
+  /** Of the task. */
+  readonly serviceId?: string;
   /** When the credential expires, unless it is renewed. */
   readonly expiresAtMs?: Ms;
 }
@@ -29,12 +32,13 @@ export const expiryOf = ({ expiresAtMs, session }: Credential): Ms =>
 
 /**
  * Undefined for workers, anonymous callers, and credentials that have expired or were removed. The result changes only
- * with the tables `user`, `credential` and `provider`, and at `expiresAtMs`.
+ * with the tables `user`, `credential` and `provider`, and at `expiresAtMs`; for a task, with it and its service.
  */
 export function subjectOf(tx: ReadTransaction, caller: Caller, nowMs: Ms): Subject | undefined {
   if (caller.kind === 'local') return root;
   if (caller.kind === 'node' && caller.role === NodeRole.MANAGER)
     return { kind: 'manager', name: caller.nodeId, grants: [adminGrant] };
+  if (caller.kind === 'task') return taskSubject(tx, caller);
   if (caller.kind !== 'credential') return undefined;
   const credential = tx.get('credential', caller.credentialId);
   if (credential === undefined || expiryOf(credential) <= nowMs) return undefined;
@@ -50,7 +54,7 @@ export function subjectOf(tx: ReadTransaction, caller: Caller, nowMs: Ms): Subje
 /** UNAUTHENTICATED where `subjectOf` gives nothing. */
 export function requireSubject(tx: ReadTransaction, caller: Caller, nowMs: Ms): Subject {
   const subject = subjectOf(tx, caller, nowMs);
-  if (subject === undefined) throw invalidCredential();
+  if (subject === undefined) throw caller.kind === 'task' ? endedTask() : invalidCredential();
   return subject;
 }
 

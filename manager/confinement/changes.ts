@@ -8,6 +8,8 @@ import {
   StackSpec,
   StackState,
   VolumeSpec,
+  dockerSocketText,
+  dockerSocketsOf,
 } from '#proto';
 import type { FileReference, MessageCodec, Service, Stack, StackRevision } from '#proto';
 import { namespaceLabel } from '#spec/namespace';
@@ -45,8 +47,23 @@ export interface Change<T extends TableName = TableName> {
 const changesOf = <T extends TableName>(all: readonly Change[], table: T): readonly Change<T>[] =>
   all.filter((one) => one.table === table) as unknown as readonly Change<T>[];
 
+/** Nobody gets more through a task's socket than they have, not even with the host permission. */
+function requireSocketRights(scope: Scope, spec: ServiceSpec | undefined, action: string): void {
+  const socket = dockerSocketsOf(spec?.task).find((one) => !scope.holds(one, stackOf(spec)));
+  if (socket === undefined) return;
+  const text = dockerSocketText(socket);
+  const role = text.replace(/:.*/, '');
+  const where = socket.isClusterWide ? 'the whole cluster' : 'its stack';
+  throw new ClusterError(
+    'PERMISSION_DENIED',
+    `service ${spec?.name} has --docker-socket ${text}, so ${action} needs the role ${role} for ${where}: ask an admin of the cluster`,
+    { details: { role } },
+  );
+}
+
 /** PERMISSION_DENIED if a service with this spec has a setting that the caller could not have given it. */
 export function requireUnlocked(scope: Scope, spec: ServiceSpec | undefined, action: string): void {
+  requireSocketRights(scope, spec, action);
   const need = scope.hasHost(stackOf(spec)) ? undefined : lockOf(scope, spec);
   if (need === undefined) return;
   const what = need.what.replace(/,$/, '');
@@ -124,6 +141,7 @@ function checkSpec(
   const stack = stackOf(spec);
   const known = stackOf(before) === stack ? before : undefined;
   if (known === undefined) checkName(scope, object, spec);
+  requireSocketRights(scope, spec, 'deploying it');
   const uses = usesOf(ServiceSpec, spec);
   scope.require(stack, object, needsOf(scope, spec, uses));
   const added = addedUses(uses, usesOf(ServiceSpec, known));

@@ -36,6 +36,7 @@ export type Reference =
   | { readonly kind: 'network'; readonly attachment: NetworkAttachmentConfig }
   | { readonly kind: 'volume'; readonly mount: Mount }
   | { readonly kind: 'image' | 'service' | 'stack' | 'nameserver'; readonly name: string }
+  | { readonly kind: 'socket'; readonly socket: proto.DockerSocket }
   | { readonly kind: 'port'; readonly port: PortConfig }
   | { readonly kind: 'placement'; readonly placement: Placement }
   | { readonly kind: 'backup'; readonly backup: VolumeBackupPolicy };
@@ -260,6 +261,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
       image: (name) => ({ kind: 'image', name }),
       secrets: (files) => files.map((file) => ({ kind: 'secret', file })),
       configs: (files) => files.map((file) => ({ kind: 'config', file })),
+      dockerSocket: (socket) => ({ kind: 'socket', socket }),
       isPrivileged: (isSet) => isSet && onNode('--privileged'),
       capabilityAdd: (names) =>
         names.map(
@@ -275,6 +277,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
         ms > gracePeriodMsMax && onNode('--stop-grace-period above 1h', 'shorten it'),
     },
   ),
+  fields(proto.DockerSocket, 'targets', {}, 'role isClusterWide'),
   fields(proto.RegistryAuth, 'username password identityToken'),
   fields(proto.FileReference, 'target uid gid mode env', {}, 'source name'),
   fields(proto.Ulimit, 'soft', { hard: (_, ulimit) => ulimitNeed(ulimit) }, 'name'),

@@ -171,6 +171,8 @@ function lastingNeed(scope: Scope, spec: Labelled, { access }: Use): Need | unde
       return scope.deploys(access.name)
         ? undefined
         : onStacks(`an affinity rule for the tasks of stack ${quoted(access.name)}`);
+    case 'socket':
+      return scope.holds(access.socket, stack) ? undefined : onNode('--docker-socket');
     case 'port':
       return portNeed(scope, access.port);
     case 'nameserver':

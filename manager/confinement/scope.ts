@@ -1,13 +1,14 @@
 /** A caller's rights, and the state of the cluster that they are checked against. Pure. */
 import { ClusterError } from '#lib';
 import { Role, RoleNames } from '#proto';
-import type { Service } from '#proto';
+import type { DockerSocket, Service } from '#proto';
 import { stackLabel } from '#scheduler';
 import { quoted } from '#spec/validation';
-import { matchesStack } from '../auth/grants.ts';
+import { covers, matchesStack } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { Need } from './fields.ts';
+import { socketGrant } from '../auth/task-subject.ts';
 
 export interface Labelled {
   readonly name: string;
@@ -55,6 +56,12 @@ export class Scope {
       (grant) =>
         grant.hasHostAccess && grant.role >= role && matchesStack(grant.stackPattern, stack),
     );
+  }
+
+  /** Whether the caller may do everything that this socket of a service in `stack` allows. */
+  holds(socket: DockerSocket, stack: string): boolean {
+    const wanted = socketGrant(socket, stack);
+    return wanted === undefined || this.subject.grants.some((held) => covers(held, wanted));
   }
 
   /** All services of the cluster. */

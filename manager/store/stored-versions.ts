@@ -91,6 +91,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Credential.kind=SESSION': 5,
   'Credential.kind=LOGIN_LINK': 5,
   'ServiceSpec.dockerNotes': 5,
+  'ContainerSpec.dockerSocket': 5,
   'FileReference.env': 5,
   'ContainerSpec.expandsVariables': 5,
   'ContainerSpec.startup': 5,

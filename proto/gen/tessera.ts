@@ -7,23 +7,6 @@ import type { Extended } from '../unknown-fields.ts';
 import type { MessageCodec, Mutable } from '../codec.ts';
 
 
-export const Role = {
-  NONE: 0,
-  VIEWER: 1,
-  OPERATOR: 2,
-  DEPLOYER: 3,
-  ADMIN: 4,
-} as const;
-export type Role = (typeof Role)[keyof typeof Role];
-export const RoleNames: Readonly<Record<number, string>> = {
-  0: 'NONE',
-  1: 'VIEWER',
-  2: 'OPERATOR',
-  3: 'DEPLOYER',
-  4: 'ADMIN',
-};
-
-
 export const CredentialKind = {
   INVITATION: 0,
   DEVICE: 1,
@@ -530,6 +513,23 @@ export const DnsNameKindNames: Readonly<Record<number, string>> = {
   1: 'HEADLESS',
   2: 'HEADLESS_ALL',
   3: 'EXTERNAL',
+};
+
+
+export const Role = {
+  NONE: 0,
+  VIEWER: 1,
+  OPERATOR: 2,
+  DEPLOYER: 3,
+  ADMIN: 4,
+} as const;
+export type Role = (typeof Role)[keyof typeof Role];
+export const RoleNames: Readonly<Record<number, string>> = {
+  0: 'NONE',
+  1: 'VIEWER',
+  2: 'OPERATOR',
+  3: 'DEPLOYER',
+  4: 'ADMIN',
 };
 
 
@@ -25548,6 +25548,7 @@ export interface ContainerSpec {
   readonly security?: SecurityOptions | undefined;
   readonly isPrivileged: boolean;
   readonly devices: readonly DeviceMapping[];
+  readonly dockerSocket?: DockerSocket | undefined;
   readonly secrets: readonly FileReference[];
   readonly configs: readonly FileReference[];
   readonly health?: HealthCheck | undefined;
@@ -25587,6 +25588,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     { name: 'security', number: 43, type: 'object', shape: 'one', message: (): MessageCodec<never> => SecurityOptions as MessageCodec<never> },
     { name: 'isPrivileged', number: 44, type: 'bool', shape: 'one' },
     { name: 'devices', number: 45, type: 'object', shape: 'list', message: (): MessageCodec<never> => DeviceMapping as MessageCodec<never> },
+    { name: 'dockerSocket', number: 390, type: 'object', shape: 'one', message: (): MessageCodec<never> => DockerSocket as MessageCodec<never> },
     { name: 'secrets', number: 60, type: 'object', shape: 'list', message: (): MessageCodec<never> => FileReference as MessageCodec<never> },
     { name: 'configs', number: 61, type: 'object', shape: 'list', message: (): MessageCodec<never> => FileReference as MessageCodec<never> },
     { name: 'health', number: 70, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthCheck as MessageCodec<never> },
@@ -25637,6 +25639,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     if (m.security !== undefined) SecurityOptions.write(m.security, w.uint32(346).fork()).ldelim();
     if (m.isPrivileged !== false) w.uint32(352).bool(m.isPrivileged);
     for (const v of m.devices) DeviceMapping.write(v, w.uint32(362).fork()).ldelim();
+    if (m.dockerSocket !== undefined) DockerSocket.write(m.dockerSocket, w.uint32(3122).fork()).ldelim();
     for (const v of m.secrets) FileReference.write(v, w.uint32(482).fork()).ldelim();
     for (const v of m.configs) FileReference.write(v, w.uint32(490).fork()).ldelim();
     if (m.health !== undefined) HealthCheck.write(m.health, w.uint32(562).fork()).ldelim();
@@ -25732,6 +25735,9 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
         case 45:
           m.devices.push(DeviceMapping.read(r, r.uint32() + r.pos));
           break;
+        case 390:
+          m.dockerSocket = DockerSocket.read(r, r.uint32() + r.pos);
+          break;
         case 60:
           m.secrets.push(FileReference.read(r, r.uint32() + r.pos));
           break;
@@ -25774,6 +25780,58 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ContainerSpec.read(r, r.len);
+  },
+};
+
+export interface DockerSocket {
+  readonly targets: readonly string[];
+  readonly role: Role;
+  readonly isClusterWide: boolean;
+}
+export const DockerSocket: MessageCodec<DockerSocket> = {
+  typeName: 'tessera.v1.DockerSocket',
+  fields: [
+    { name: 'targets', number: 1, type: 'string', shape: 'list' },
+    { name: 'role', number: 2, type: 'object', shape: 'one', names: RoleNames },
+    { name: 'isClusterWide', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { targets: [], role: 0, isClusterWide: false, ...init };
+  },
+  write(m, w) {
+    for (const v of m.targets) w.uint32(10).string(v);
+    if (m.role !== 0) w.uint32(16).int32(m.role);
+    if (m.isClusterWide !== false) w.uint32(24).bool(m.isClusterWide);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DockerSocket.write, m);
+  },
+  read(r, end) {
+    const m = DockerSocket.create() as Mutable<DockerSocket>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.targets.push(r.string());
+          break;
+        case 2:
+          m.role = r.int32() as Role;
+          break;
+        case 3:
+          m.isClusterWide = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DockerSocket;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DockerSocket.read(r, r.len);
   },
 };
 

@@ -3,6 +3,7 @@ import {
   HostProblemImpact,
   MountKind,
   askingContainers,
+  dockerSocketsOf,
   hasContentMounts,
   payloadVariablesOf,
 } from '#proto';
@@ -74,6 +75,7 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
   if (hasVersion5Mounts(spec) || hasNewProcessOptions(spec)) return 5;
+  if (dockerSocketsOf(spec).length > 0) return 5;
   if (hasContentMounts(spec)) return 3;
   const isNew =
     spec.isAtMostOne || [...spec.containers, ...spec.initContainers].some(needsVersion1);

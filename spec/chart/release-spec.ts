@@ -5,7 +5,12 @@ import { UsageError } from '#lib';
 import type { ComposeProject, ReadProject } from '../compose/index.ts';
 import { checkSupport } from '../compose/check-support.ts';
 import { checkStack } from '../compose/check-stack.ts';
-import type { DeployedProxies, DeployedStack } from '../compose/convert/context.ts';
+import type {
+  DeployedProxies,
+  DeployedSockets,
+  DeployedStack,
+  Sources,
+} from '../compose/convert/context.ts';
 import { hasRouters } from '../compose/traefik/labels.ts';
 import { neededPaths, stackSpecOf } from '../compose/convert/stack-spec.ts';
 import type { LocalFile, RegularFile } from '../compose/local-file.ts';
@@ -23,6 +28,7 @@ import type { Release } from './template-data.ts';
 import type { Values } from './values.ts';
 import type { ChartEnvironment } from './chart-functions-io.ts';
 import { plainName } from '../service/settings/setting.ts';
+import { mountsDockerSocket } from '../compose/convert/docker-socket.ts';
 
 export interface PreparedRelease {
   readonly spec: StackSpec;
@@ -85,6 +91,8 @@ interface StackOptions extends ChartEnvironment {
   readonly deployed?: DeployedStack | undefined;
   /** Called only for charts with Traefik's routers. */
   readonly readProxies?: () => Promise<DeployedProxies>;
+  /** Called only for charts that mount Docker's socket. */
+  readonly readSockets?: () => Promise<DeployedSockets>;
   /** Also run the checks that a manager would run. */
   readonly isChecked?: boolean;
 }
@@ -97,8 +105,9 @@ export async function stackOf(
 ): Promise<RenderedStack> {
   const read = await projectOf(name, rendered, options);
   const proxies = hasRouters(read.project) ? await options.readProxies?.() : undefined;
+  const sockets = mountsDockerSocket(read.project) ? await options.readSockets?.() : undefined;
   try {
-    const stack = convertedStack(name, rendered, read, options, proxies);
+    const stack = convertedStack(name, rendered, read, options, { proxies, sockets });
     if (options.isChecked === true) checkStack(read.project, stack.spec);
     return stack;
   } catch (error) {
@@ -111,7 +120,7 @@ function convertedStack(
   rendered: RenderedChart,
   { project, tests, warnings, withLocation }: Awaited<ReturnType<typeof projectOf>>,
   { deployed, nameOf }: StackOptions,
-  proxies: DeployedProxies | undefined,
+  cluster: Pick<Sources, 'proxies' | 'sockets'>,
 ): RenderedStack {
   const support = checkSupport(project);
   const contents = projectContents(rendered);
@@ -123,7 +132,7 @@ function convertedStack(
     env: new Map(),
     isLocal,
     deployed,
-    proxies,
+    ...cluster,
     nameOf,
   });
   const testNames = new Set([...tests].map((key) => `${name}_${key}`));

@@ -157,7 +157,7 @@ const service: Attributes<ComposeService> = {
   tmpfs: yes,
   tty: yes,
   ulimits: yes,
-  use_api_socket: refused('nodes run containerd, not Docker'),
+  use_api_socket: refused('mount /var/run/docker.sock instead'),
   user: yes,
   userns_mode: ignored(namespaces),
   uts: ignored(namespaces, isOneOf('host')),

@@ -14,18 +14,20 @@ export type CliVersion = (typeof cliVersions)[number];
 
 const cache = '/var/cache/tessera-tests';
 
-/** The path of the CLI. The first call for 29 on a machine installs it, so tests that use it are long. */
-export async function dockerProgram(version: CliVersion): Promise<string> {
-  if (version === '20.10') return '/usr/bin/docker';
-  const folder = join(cache, 'docker-cli');
-  const program = join(folder, 'bin/docker');
+/** The path of a program from conda-forge. The first call on a machine installs it, so tests that use it are long. */
+export async function condaProgram(name: string, version: string, file: string): Promise<string> {
+  const folder = join(cache, name);
+  const program = join(folder, 'bin', file);
   if (existsSync(program)) return program;
   mkdirSync(cache, { recursive: true });
-  const install =
-    '[ -x "$0/bin/docker" ] || micromamba create -y -p "$0" -c conda-forge docker-cli=29';
-  await run(['flock', `${folder}.lock`, 'sh', '-c', install, folder], { deadlineMs: 600_000 });
+  const install = '[ -x "$1" ] || micromamba create -y -p "$0" -c conda-forge "$2"';
+  const argv = ['sh', '-c', install, folder, program, `${name}=${version}`];
+  await run(['flock', `${folder}.lock`, ...argv], { deadlineMs: 600_000 });
   return program;
 }
+
+export const dockerProgram = async (version: CliVersion): Promise<string> =>
+  version === '20.10' ? '/usr/bin/docker' : await condaProgram('docker-cli', '29', 'docker');
 
 export interface DockerOptions extends CommandOptions {
   /** Default 20.10. */

@@ -14,6 +14,8 @@ import { withUsedObjects } from '#spec/compose/used-objects';
 import { relative } from '#spec/paths';
 import { withDeployedPermissions } from './permissions.ts';
 import type { Guess } from './permissions.ts';
+import { readDeployedSockets } from '#client/stack/deployed-sockets';
+import { mountsDockerSocket } from '#spec/compose/convert/docker-socket';
 
 export interface Draft {
   /** Of the stack; empty = as the file says. */
@@ -144,6 +146,10 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
       readFile: (path) => Promise.resolve(supplied(path)),
       warn: (text) => warnings.push(text),
       deployed,
+      sockets:
+        connection && mountsDockerSocket(project)
+          ? await readDeployedSockets(connection, project.name)
+          : undefined,
       proxies:
         connection && hasRouters(project)
           ? await readDeployedProxies(connection, project.name)

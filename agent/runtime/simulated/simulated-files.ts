@@ -46,6 +46,7 @@ export class SimulatedFiles implements HostFiles {
       hostsPath: `${directory}/hosts`,
       hostnamePath: `${directory}/hostname`,
       resolverPath: `${directory}/resolv.conf`,
+      socketPath: `${directory}/socket`,
       payloadPaths: new Map(payloads.map(({ key }) => [key, `/payloads/${taskId}/${key}`])),
     });
   }

@@ -55,7 +55,7 @@ export class Execs {
   readonly #entries = new Map<string, { exec: Exec; callerKey: string; bytes: number }>();
 
   /** Returns its id. Without room, the caller's ended execs are forgotten first. */
-  add({ callerKey, clock, random }: DockerRequest, exec: Exec): string {
+  add({ callerKey, share, clock, random }: DockerRequest, exec: Exec): string {
     const bytes = entryBytes + JSON.stringify(exec.process).length;
     let [own, all] = [bytes, bytes];
     for (const [id, entry] of [...this.#entries].toReversed()) {
@@ -66,7 +66,7 @@ export class Execs {
         this.#entries.delete(id);
       else [own, all] = [own + (isOwn ? entry.bytes : 0), all + entry.bytes];
     }
-    if (own > bytesPerCallerMax || all > bytesMax)
+    if (own > bytesPerCallerMax || all > bytesMax * share)
       throw new ClusterError('LIMIT_EXCEEDED', 'too many execs are open: try again later');
     const id = random.bytes(32).toHex();
     this.#entries.set(id, { exec, callerKey, bytes });

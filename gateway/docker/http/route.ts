@@ -26,6 +26,8 @@ export interface DockerRequest {
   readonly signal: AbortSignal;
   /** The same for all requests of one caller, and for no others. */
   readonly callerKey: string;
+  /** The part of the limits for all callers up to which this one is served, from 0 to 1. */
+  readonly share: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -3,7 +3,7 @@ import { ClusterError } from '#lib';
 import type { Clock, Ms, Timer } from '#lib';
 import type { CallContext, Caller } from '#proto';
 import { covers } from '../../auth/grants.ts';
-import { invalidCredential, subjectOf } from '../../auth/subject.ts';
+import { requireSubject } from '../../auth/subject.ts';
 import type { Subject } from '../../auth/subject.ts';
 import type { Store, Subscription } from '../../store/types.ts';
 
@@ -23,8 +23,7 @@ export function requireStillHeld(
   caller: Caller,
   before: Subject,
 ): Subject {
-  const now = store.view((tx) => subjectOf(tx, caller, clock.now()));
-  if (now === undefined) throw invalidCredential();
+  const now = store.view((tx) => requireSubject(tx, caller, clock.now()));
   if (before.grants.every((grant) => now.grants.some((held) => covers(held, grant)))) return now;
   throw new ClusterError(
     'PERMISSION_DENIED',
@@ -74,7 +73,7 @@ export class OpenStreams {
       guard: (input: AsyncIterable<unknown>) => AsyncIterable<unknown>,
     ) => AsyncIterable<unknown>,
   ): AsyncGenerator<unknown> {
-    const { clock } = this.#options;
+    const { store, clock } = this.#options;
     const revoked = new AbortController();
     let timer: Timer | undefined;
     const check = (): void => {
@@ -87,6 +86,11 @@ export class OpenStreams {
       }
     };
     const remove = this.#add(subject, check);
+    const { serviceId } = subject;
+    const ofTask =
+      serviceId === undefined
+        ? undefined
+        : store.watch(check, { only: { kind: 'service', serviceId }, name: 'open streams' });
     try {
       check();
       revoked.signal.throwIfAborted();
@@ -95,12 +99,13 @@ export class OpenStreams {
       yield* guard(open({ ...context, signal }, guard));
     } finally {
       timer?.cancel();
+      ofTask?.cancel();
       remove();
     }
   }
 
   #add({ kind, name, userId, credentialId }: Subject, check: () => void): () => void {
-    const key = userId ?? credentialId ?? '';
+    const key = userId ?? credentialId ?? name;
     const checks = this.#checks.get(key) ?? new Set();
     if (checks.size >= streamsMax)
       throw new ClusterError(

@@ -27,6 +27,7 @@ async function missingNodes({ store, work, clock }: ControlOptions): Promise<rea
 function clientOf({ caller, address }: CallContext): string {
   const host = address.replace(/:\d+$/, '');
   if (caller.kind === 'credential') return caller.credentialId;
+  if (caller.kind === 'task') return caller.taskId;
   return `${caller.kind === 'node' ? caller.nodeId : caller.kind} ${host}`;
 }
 

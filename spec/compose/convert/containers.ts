@@ -4,6 +4,7 @@ import type { ComposeHook } from '../model.ts';
 import { containerOf } from './container.ts';
 import { variablesOf } from './container-env.ts';
 import type { ServiceContext } from './context.ts';
+import { withDockerSocket } from './docker-socket.ts';
 import { withExtension } from './extension.ts';
 import { guestsOf } from './guests.ts';
 import { requirementsOf } from './resources.ts';
@@ -20,6 +21,7 @@ function initContainerOf(main: ContainerSpec, hook: ComposeHook, at: number): Co
     env: [...main.env, ...variablesOf(hook.environment)],
     labels: main.labels,
     mounts: main.mounts,
+    dockerSocket: main.dockerSocket,
     secrets: main.secrets,
     configs: main.configs,
     user: hook.user ?? '',
@@ -30,7 +32,10 @@ function initContainerOf(main: ContainerSpec, hook: ComposeHook, at: number): Co
 
 /** With the checks and resources of its `x-tessera`. */
 function guestContainerOf(context: ServiceContext): ContainerSpec {
-  const own = { containers: [containerOf(context)], resources: requirementsOf(context) };
+  const own = {
+    containers: [withDockerSocket(context, containerOf(context))],
+    resources: requirementsOf(context),
+  };
   const { task } = withExtension(context, ServiceSpec.create({ task: TaskSpec.create(own) }));
   return ContainerSpec.create({ ...task?.containers[0], resources: task?.resources });
 }
@@ -39,7 +44,7 @@ export function containersOf(
   context: ServiceContext,
 ): Pick<TaskSpec, 'containers' | 'initContainers'> {
   const { project, key, service } = context;
-  const main = containerOf(context);
+  const main = withDockerSocket(context, containerOf(context));
   const hooks = (service.pre_start ?? []).map((hook, at) => initContainerOf(main, hook, at));
   const guests = guestsOf(project, key);
   const others = guests.map(([name, guest]) => ({

@@ -34,6 +34,15 @@ export interface DeployedProxies {
   readonly earlierLabels: 'converted' | 'left' | undefined;
 }
 
+/** What in the cluster decides which socket a mount of /var/run/docker.sock becomes. */
+export interface DeployedSockets {
+  readonly isSupported: boolean;
+  /** Of whoever deploys. */
+  readonly isAdmin: boolean;
+  /** The stack's, as they are now. */
+  readonly services: readonly ServiceSpec[];
+}
+
 /** The volume of a local path. */
 export interface BindVolume {
   readonly name: string;
@@ -58,6 +67,8 @@ export interface Sources {
   readonly deployed?: DeployedStack | undefined;
   /** Unset without a cluster; needed only for projects with Traefik's routers. */
   readonly proxies?: DeployedProxies | undefined;
+  /** Unset without a cluster; needed only for projects that mount Docker's socket. */
+  readonly sockets?: DeployedSockets | undefined;
   readonly nameOf?: NameOf | undefined;
 }
 

@@ -24,6 +24,7 @@ const headings: readonly Heading[] = [
   ...(['Health', 'Resources', 'Placement', 'Restarts', 'Updates', 'Rollbacks', 'Jobs'] as const),
 ];
 const others = [
+  'docker-socket',
   'expand-env',
   'fs-group',
   'share-process-namespace',

@@ -40,7 +40,6 @@ function isSharedMount(context: ServiceContext, at: string, mount: ComposeMount)
 }
 
 const none: Bound = { mounts: [], configs: [] };
-const dockerSocket = '/var/run/docker.sock';
 
 const subpathOf = ({ volume }: ComposeMount): string => cleanSubpath(volume?.subpath ?? '');
 
@@ -123,10 +122,6 @@ function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Boun
       };
     case 'bind': {
       if (context.isLocal(source)) return boundOf(context, at, mount);
-      if (source === dockerSocket)
-        context.warnings.add(
-          `services.${context.key}.${at}: ${dockerSocket} exists only on nodes that also run Docker`,
-        );
       const isReadOnly = mount.read_only === true;
       return {
         ...none,

@@ -82,7 +82,8 @@ export function stackSpecOf(
   return { spec, warnings: [...context.warnings] };
 }
 
-export interface ConvertOptions extends Pick<Sources, 'deployed' | 'proxies' | 'nameOf'> {
+export interface ConvertOptions
+  extends Pick<Sources, 'deployed' | 'proxies' | 'sockets' | 'nameOf'> {
   readonly readFile: (path: string) => Promise<LocalFile>;
   /** Gets the warnings of a conversion that fails. */
   readonly warn: (text: string) => void;

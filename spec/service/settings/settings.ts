@@ -12,6 +12,7 @@ import { restartSettings, updateSettings } from './update-settings.ts';
 import { EndpointMode, EndpointSpec } from '#proto';
 import { parseDuration } from '../../scalars/duration.ts';
 import { parseChoice } from '../../scalars/choice.ts';
+import { socketSetting } from './docker-socket.ts';
 
 const modes = { vip: EndpointMode.VIP, dnsrr: EndpointMode.DNSRR };
 
@@ -41,7 +42,7 @@ const endpointSettings: readonly Setting[] = [
 ];
 
 export const settingGroups: readonly SettingGroup<Setting>[] = [
-  { heading: 'Container', settings: [...containerSettings, ...processSettings] },
+  { heading: 'Container', settings: [...containerSettings, ...processSettings, socketSetting] },
   { heading: 'Health', settings: [...healthSettings, ...readinessSettings, ...startupSettings] },
   { heading: 'Storage', settings: storageSettings },
   { heading: 'Network', settings: endpointSettings },

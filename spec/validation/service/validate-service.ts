@@ -24,6 +24,7 @@ import { validatePorts } from './validate-ports.ts';
 import { validateRoutes } from './validate-routes.ts';
 import { validateTaskMounts } from './validate-task-mounts.ts';
 import { validateAutoscale } from './validate-autoscale.ts';
+import { validateDockerSockets } from './validate-docker-socket.ts';
 
 /** Settings of services whose tasks are not interchangeable. */
 function validateSlots(spec: ServiceSpec): void {
@@ -221,6 +222,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
       'spec.task.placement.replicas_max_per_node',
       '--replicas-max-per-node requires --mode replicated: a global service has one task per node',
     );
+  validateDockerSockets(spec);
   validateJob(spec);
   validateSlots(spec);
   validateAutoscale(spec);

@@ -106,6 +106,7 @@ export function buildSpec(plan: ContainerPlan, context: SpecContext): OciSpec {
       cgroupsPath: cgroupPathOf(context.cgroupParent, plan.id),
       resources: cgroupResources(plan, context.devices, context),
       sysctl: sysctls(plan),
+      ...(plan.mounts.some(({ isSlave }) => isSlave) ? { rootfsPropagation: 'rslave' } : {}),
       maskedPaths: confinement.maskedPaths,
       readonlyPaths: confinement.readonlyPaths,
       ...(context.devices.length === 0 ? {} : { devices: context.devices.map(({ node }) => node) }),
@@ -153,7 +154,8 @@ function taskMount(mount: ContainerMount, folders: ReadonlySet<string>): OciMoun
   const access = mount.isReadOnly ? 'ro' : 'rw';
   if (mount.kind === 'bind') {
     const isThroughout = mount.isReadOnly && folders.has(mount.source);
-    const options = ['rbind', 'rprivate', access, ...(isThroughout ? ['rro'] : [])];
+    const propagation = mount.isSlave === true ? 'rslave' : 'rprivate';
+    const options = ['rbind', propagation, access, ...(isThroughout ? ['rro'] : [])];
     return { destination: mount.target, type: 'bind', source: mount.source, options };
   }
   const size = mount.sizeBytes > 0 ? [`size=${mount.sizeBytes}`] : [];

@@ -108,6 +108,7 @@ export interface OciSpec {
     readonly cgroupsPath: string;
     readonly resources: OciResources;
     readonly sysctl: Readonly<Record<string, string>>;
+    readonly rootfsPropagation?: string;
     readonly maskedPaths: readonly string[];
     readonly readonlyPaths: readonly string[];
     readonly devices?: readonly OciDevice[];
