@@ -12,6 +12,7 @@ import type { Connection } from '#client/connection';
 import { keyLabel } from '#spec/namespace';
 import { chartFolder } from '#test/_support/chart-folder';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
+import { object as manifest, service, workload, yamlOf } from '#test/_support/manifests';
 import { poll } from '#test/_support/poll';
 import { SimulatedLab } from '#test/_support/simulated-lab';
 
@@ -270,4 +271,30 @@ test('hooks run by weight around the services, and a failed one stops the upgrad
     /delete hooks.*site_site-job-d.*--no-hooks/,
   );
   t.deepEqual(await run('uninstall', 'site', '--no-hooks'), [0, '']);
+});
+
+test('the managers accept the routes of an Ingress and the isolation of a policy', async (t) => {
+  const nginx = 'nginx.ingress.kubernetes.io';
+  const annotations = {
+    [`${nginx}/auth-type`]: 'basic',
+    [`${nginx}/auth-secret`]: 'users',
+    [`${nginx}/auth-url`]: 'http://sso.doors.svc/verify',
+  };
+  const backend = { service: { name: 'app', port: { number: 80 } } };
+  const rules = [{ host: 'app.example', http: { paths: [{ path: '/', backend }] } }];
+  const selector = (app: string) => ({ podSelector: { matchLabels: { app } } });
+  const text = yamlOf([
+    ...['app', 'sso'].flatMap((name) => [workload(name), service(name)]),
+    manifest('Secret', 'users', { stringData: { auth: `a:{SHA}${'A'.repeat(27)}=` } }),
+    manifest('Ingress', 'app', { spec: { rules } }, { annotations }),
+    manifest('NetworkPolicy', 'app', {
+      spec: { ...selector('app'), ingress: [{ from: [selector('sso')] }] },
+    }),
+  ]);
+  const apply = ['apply', '-d', '-n', 'doors', '-f', filesOf(t, { 'a.yaml': text })('a.yaml')];
+  await lab.tsctl(apply);
+  const shown = await lab.tsctl(['service', 'inspect', '--pretty', 'doors_app']);
+  t.regex(shown, /doors_namespace.*isolated/);
+  t.regex(shown, /Allow from: +doors_sso/);
+  t.regex(shown, /basic-auth=doors_users\.auth, forward-auth=http:\/\/doors_sso:8080\/verify/);
 });

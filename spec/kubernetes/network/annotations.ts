@@ -133,9 +133,19 @@ export function checkClass(field: Field): void {
     );
 }
 
+/** What charts add for WebSockets, which work without it. */
+const passOn =
+  /^(?:|location \/|proxy_(?:http_version|cache_bypass|buffering|\w+_timeout) \S+|proxy_set_header (?:Upgrade|Connection|Host|X-Real-IP|X-Forwarded-(?:For|Host|Port|Proto)) \S+)$/i;
+
+const isPlainSnippet = (key: string, text: string): boolean =>
+  key.includes('snippet') &&
+  text.split(/[;{}]/).every((one) => passOn.test(one.trim().replaceAll(/\s+/g, ' ')));
+
 function checkRest(key: string, field: Field): void {
   if (field.isEmpty || harmless.test(key) || issuers.test(key)) return;
-  const isOff = /^(?:false|off|none)$/.test(field.text() ?? '');
+  const text = field.text() ?? '';
+  if (isPlainSnippet(key, text)) return;
+  const isOff = /^(?:false|off|none)$/.test(text);
   if (/(?:ingress\.class|\/scheme|entrypoints)$/.test(key)) checkClass(field);
   else if (guards.test(key) && !isOff)
     throw field.problem(

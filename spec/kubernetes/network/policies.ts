@@ -60,7 +60,7 @@ function ruleOf(field: Field, { namespace, find }: NetworkContext): Rule {
       port: port.get('port').integerOrText(),
       end: port.get('endPort').integer(1, portMax),
     }));
-  const isWorld = peers.length === 0 || peers.some(isAnywhere);
+  const isWorld = field.get('from').isEmpty || peers.some(isAnywhere);
   const isNamespace = inNamespace.some((peer) => isEverything(peer.get('podSelector')));
   return {
     field,
@@ -177,7 +177,7 @@ function apply(
     const named =
       closed.length === 0
         ? ''
-        : `, also ${closed.map(({ port }) => port).join(', ')} of ${object.title}`;
+        : `, also ${[...new Set(closed.map(({ port }) => port))].join(', ')} of ${object.title}`;
     ported?.note(`ignored: whoever may connect reaches all ports${named}`);
   }
   if (!limitsSources(rules, reach)) return;

@@ -138,6 +138,13 @@ test("ingress-nginx's annotations become options of the routes", (t) => {
     ],
     [{ 'auth-url': 'https://sso.example/ok' }, 'forward-auth=https://sso.example/ok'],
     [{ 'whitelist-source-range': '10.0.0.0/8, 192.0.2.7' }, 'allow=10.0.0.0/8,allow=192.0.2.7'],
+    [
+      {
+        affinity: 'cookie',
+        'server-snippet': 'location / {\n proxy_set_header Upgrade $http_upgrade; }',
+      },
+      'sticky=INGRESSCOOKIE',
+    ],
     [{ 'limit-rps': '10' }, 'rate-limit=50/5s'],
     [{ affinity: 'cookie', 'session-cookie-name': 'id' }, 'sticky=id'],
   ];
@@ -203,6 +210,7 @@ test('a NetworkPolicy that limits the sources isolates its workloads', (t) => {
   });
   t.is(admitted(), '');
   t.is(admitted({}), 'all');
+  t.is(admitted({ from: [null] }), '');
   t.is(admitted({ from: [{ podSelector: {} }] }), 'all');
   t.is(admitted({ from: [namespace('default')] }), 'all');
   t.is(admitted({ from: [namespace('monitoring')] }), '');
