@@ -60,7 +60,7 @@ export function hostFiles(
         };
         writeFileSync(
           files.hostsPath,
-          hostsText(request.hostname, request.addresses, request.hosts),
+          hostsText(request.hostname, request.addresses, request.hosts, request.domainName),
         );
         writeFileSync(files.hostnamePath, `${request.hostname}\n`);
         writeFileSync(

@@ -7,6 +7,7 @@ import type { PayloadFile } from './payload-files.ts';
 export interface TaskFilesRequest {
   readonly taskId: string;
   readonly hostname: string;
+  readonly domainName?: string;
   /** The task's own addresses for /etc/hosts; empty ones are ignored. */
   readonly addresses: readonly string[];
   /** This host's DNS servers for the task; if empty, the task uses the servers in the host's resolv.conf. */

@@ -70,6 +70,7 @@ export async function executeStep(
       record.files = await host.files.prepareTask({
         taskId,
         hostname: hostnameOf(record.resolvedTask),
+        domainName: record.task.spec?.domainName ?? '',
         addresses: ownAddresses(record),
         gateways: host.gatewaysOf(record.task),
         dns: record.task.spec?.dns,

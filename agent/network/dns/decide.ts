@@ -1,4 +1,13 @@
-import { ResponseCode, failure, readQuery, tcpSizeMax, writeAnswer } from './message.ts';
+import {
+  RecordType,
+  ResponseCode,
+  addressesIn,
+  failure,
+  readQuery,
+  tcpSizeMax,
+  writeAnswer,
+  writeQuery,
+} from './message.ts';
 import type { Answer, Query } from './message.ts';
 import type { DnsClient, NameTable } from './name-table.ts';
 
@@ -6,7 +15,16 @@ import type { DnsClient, NameTable } from './name-table.ts';
 export type Decision =
   | { readonly kind: 'drop' }
   | { readonly kind: 'answer'; readonly message: Uint8Array; readonly code: ResponseCode }
-  | { readonly kind: 'forward'; readonly query: Query; readonly client: DnsClient };
+  | {
+      readonly kind: 'forward';
+      readonly query: Query;
+      readonly client: DnsClient;
+      /** For an external name: the query to send instead, and how its answer completes ours. */
+      readonly alias?: {
+        readonly query: Uint8Array;
+        readonly reply: (answer: Uint8Array) => Decision;
+      };
+    };
 
 const sizeMax = (query: Query, isUdp: boolean): number => (isUdp ? query.udpSize : tcpSizeMax);
 
@@ -32,6 +50,19 @@ export function decide(
   const client = table.clientAt(source);
   if (client === undefined) return reply(query, failure(ResponseCode.REFUSED), isUdp);
   const answer = table.answer(client, query.name, query.type);
+  const { type } = query;
+  const isAddress = type === RecordType.A || type === RecordType.AAAA;
+  if (answer?.next !== undefined && isAddress && !client.isInternal) {
+    const complete = (rest: Uint8Array): Decision => {
+      const code = (rest[3] ?? 0) & 15;
+      if (code !== ResponseCode.NOERROR && code !== ResponseCode.NXDOMAIN)
+        return reply(query, failure(ResponseCode.SERVFAIL), isUdp);
+      const records = [...answer.records, ...addressesIn(rest, type)];
+      return reply(query, { ...answer, code, records }, isUdp);
+    };
+    const alias = { query: writeQuery(answer.next, type), reply: complete };
+    return { kind: 'forward', query, client, alias };
+  }
   if (answer !== undefined) return reply(query, answer, isUdp);
   if (client.isInternal) return reply(query, failure(ResponseCode.REFUSED), isUdp);
   return { kind: 'forward', query, client };

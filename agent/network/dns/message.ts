@@ -4,7 +4,17 @@
  * malformed packets and does not compress names, so that fewer addresses fit into an answer.
  */
 
-export const RecordType = { A: 1, NS: 2, SOA: 6, PTR: 12, AAAA: 28, OPT: 41, ANY: 255 } as const;
+export const RecordType = {
+  A: 1,
+  NS: 2,
+  CNAME: 5,
+  SOA: 6,
+  PTR: 12,
+  AAAA: 28,
+  SRV: 33,
+  OPT: 41,
+  ANY: 255,
+} as const;
 export const ResponseCode = {
   NOERROR: 0,
   FORMERR: 1,
@@ -162,20 +172,27 @@ export interface AddressRecord {
   readonly address: Uint8Array;
 }
 export interface PointerRecord {
-  readonly type: typeof RecordType.PTR;
+  readonly type: typeof RecordType.PTR | typeof RecordType.CNAME;
   /** E.g. "1.web"; labels of 1..63 bytes. */
   readonly target: string;
 }
-export type AnswerRecord = AddressRecord | PointerRecord;
+interface ServiceRecord {
+  readonly type: typeof RecordType.SRV;
+  readonly target: string;
+  readonly port: number;
+}
+export type AnswerRecord = AddressRecord | PointerRecord | ServiceRecord;
 
 export interface Answer {
   readonly code: ResponseCode;
-  /** Records for the name in the question. */
+  /** Records for the name in the question; those after a CNAME record are for its target. */
   readonly records: readonly AnswerRecord[];
   /** Also applies to negative answers. */
   readonly ttlSeconds: number;
   /** The answer is authoritative, so that negative answers can be cached. */
   readonly isOwn: boolean;
+  /** The target of its last CNAME record, if only other servers know it. */
+  readonly next?: string;
 }
 
 export const failure = (code: ResponseCode): Answer => ({
@@ -231,6 +248,8 @@ class AnswerWriter {
   readonly #sizeMax: number;
   #bytes = new Uint8Array(512);
   #length = 0;
+  /** Offset of the name that the next record is for: at first that of the question. */
+  #ownerAt = headerLength;
 
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
@@ -252,8 +271,10 @@ class AnswerWriter {
 
   /** False when the record does not fit. */
   record(record: AnswerRecord, ttlSeconds: number): boolean {
-    const data = record.type === RecordType.PTR ? nameBytes(record.target) : record.address;
-    return this.#record(record.type, ttlSeconds, data);
+    const data = dataOf(record);
+    if (!this.#record(record.type, ttlSeconds, data)) return false;
+    if (record.type === RecordType.CNAME) this.#ownerAt = this.#length - data.length;
+    return true;
   }
 
   /** SOA record for a negative answer (RFC 2308). */
@@ -279,8 +300,7 @@ class AnswerWriter {
     if (this.#length + headerLength + data.length > this.#sizeMax) return false;
     const head = new Uint8Array(12);
     const view = new DataView(head.buffer);
-    // Pointer to the name in the question, right after the header.
-    view.setUint16(0, 0xc000 | headerLength);
+    view.setUint16(0, 0xc000 | this.#ownerAt);
     view.setUint16(2, type);
     view.setUint16(4, classInternet);
     view.setUint32(6, ttlSeconds);
@@ -289,6 +309,38 @@ class AnswerWriter {
     this.bytes(data);
     return true;
   }
+}
+
+function dataOf(record: AnswerRecord): Uint8Array {
+  if ('address' in record) return record.address;
+  if (record.type !== RecordType.SRV) return nameBytes(record.target);
+  // Priority 0 and weight 1 for all.
+  const head = Buffer.of(0, 0, 0, 1, record.port >> 8, record.port & 255);
+  return Buffer.concat([head, nameBytes(record.target)]);
+}
+
+/** A recursive query, with the id 0. */
+export function writeQuery(name: string, type: number): Uint8Array {
+  const header = Buffer.of(0, 0, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0);
+  return Buffer.concat([header, nameBytes(name), Buffer.of(0, type, 0, classInternet)]);
+}
+
+export const isTruncatedAnswer = (bytes: Uint8Array): boolean => (u16(bytes, 2) & 0x0200) !== 0;
+
+/** The addresses in another server's answer, up to its first malformed record. */
+export function addressesIn(bytes: Uint8Array, type: AddressRecord['type']): AddressRecord[] {
+  const records: AddressRecord[] = [];
+  const size = type === RecordType.A ? 4 : 16;
+  let at = (skipName(bytes, headerLength) ?? bytes.length) + 4;
+  for (let left = u16(bytes, 6); left > 0; left--) {
+    const head = skipName(bytes, at);
+    if (head === undefined) break;
+    at = head + 10 + u16(bytes, head + 8);
+    if (at > bytes.length) break;
+    if (u16(bytes, head) === type && at === head + 10 + size)
+      records.push({ type, address: bytes.slice(head + 10, at) });
+  }
+  return records;
 }
 
 function nameBytes(name: string): Uint8Array {

@@ -10,7 +10,7 @@ import type { Decision } from './decide.ts';
 import { Forwarder } from './forwarder-io.ts';
 import type { OnMessage } from './listener-io.ts';
 import { ListenerSet } from './listener-set-io.ts';
-import { ResponseCode, failure } from './message.ts';
+import { ResponseCode, failure, isTruncatedAnswer } from './message.ts';
 import { NameTable, gatewaysOf } from './name-table.ts';
 import type { DnsClient } from './name-table.ts';
 import { resolversIn, resolversMax } from './resolvers.ts';
@@ -135,8 +135,17 @@ export class NameServer implements NetworkConsumer {
       send(decision, 'networks');
       return;
     }
-    this.#forward(bytes, decision.client, isUdp).then(
+    const { client, alias } = decision;
+    const forwarded =
+      alias === undefined
+        ? this.#forward(bytes, client, isUdp)
+        : this.#resolve(alias.query, client);
+    forwarded.then(
       (message) => {
+        if (alias !== undefined) {
+          send(alias.reply(message), 'forwarded');
+          return;
+        }
         answer(message);
         this.#count('forwarded', (message[3] ?? 0) & 15, beganAtMs);
       },
@@ -146,6 +155,12 @@ export class NameServer implements NetworkConsumer {
         send(reply(decision.query, failure(ResponseCode.SERVFAIL), isUdp), 'forwarded');
       },
     );
+  }
+
+  /** The whole answer to a query of our own. */
+  async #resolve(query: Uint8Array, client: DnsClient): Promise<Uint8Array> {
+    const answer = await this.#forward(query, client, true);
+    return isTruncatedAnswer(answer) ? this.#forward(query, client, false) : answer;
   }
 
   async #forward(bytes: Uint8Array, { taskId }: DnsClient, isUdp: boolean): Promise<Uint8Array> {

@@ -1,49 +1,24 @@
 /** DNS records for the services on this node's networks, updated from changes of the view. Pure. */
 import { EndpointMode } from '#proto';
-import type { Endpoint, Network, NetworkService } from '#proto';
+import type { DnsName, Endpoint, Network, NetworkService } from '#proto';
 import type { Change, ViewChanges } from '../view/view.ts';
 import { addressBytes, canonical, reverseLookupAddress } from './address.ts';
-import { RecordType, ResponseCode } from './message.ts';
-import type { AddressRecord, Answer, AnswerRecord } from './message.ts';
+import { RecordType, ResponseCode, failure } from './message.ts';
+import type { Answer, AnswerRecord } from './message.ts';
+import {
+  declaredLookup,
+  declaredPointer,
+  isClusterName,
+  serverName,
+  withoutNamespace,
+} from './declared-names.ts';
+import { Zone, recordsAt } from './zone.ts';
+import type { Addressed, Found } from './zone.ts';
 
 /**
  * TTL of answers, seconds. Shorter than the time before the address of a removed task is reused.
  */
 export const ttlSeconds = 1;
-
-interface Addressed {
-  readonly v4: AddressRecord | undefined;
-  readonly v6: AddressRecord | undefined;
-}
-
-interface NamedTask extends Addressed {
-  readonly slot: number;
-  readonly isServing: boolean;
-  readonly isStarted: boolean;
-}
-
-interface NamedService extends Addressed {
-  readonly service: NetworkService;
-}
-
-/** Names of one network. */
-class Zone {
-  isIngress = false;
-  isInternal = false;
-  /** Networks are searched in the order of their names. */
-  name = '';
-  readonly services = new Map<string, NamedService>();
-  /** Service ids by lower-case name or alias. */
-  readonly byName = new Map<string, Set<string>>();
-  /** By service id, then task id. */
-  readonly tasks = new Map<string, Map<string, NamedTask>>();
-  /** For reverse lookups, by address. */
-  readonly pointers = new Map<string, { readonly serviceId: string; readonly slot: number }>();
-
-  get isEmpty(): boolean {
-    return this.name === '' && this.services.size + this.pointers.size === 0;
-  }
-}
 
 /** The sender of a query: a task or the host itself, and the networks whose names it can resolve. */
 export interface DnsClient {
@@ -71,12 +46,15 @@ const qualified = /^(tasks|[1-9]\d{0,9})\.(.+)$/;
 /** The part of a service that a name refers to: the service, all of its tasks, or one slot. */
 type Part = 'service' | 'tasks' | number;
 
+/** CNAME records in one answer; more are taken for a loop. */
+const aliasesMax = 8;
+
 export class NameTable {
   readonly #nodeId: string;
   readonly #zones = new Map<string, Zone>();
-  /** This node's tasks by address, and the networks of each task. */
+  /** This node's tasks by address, and the networks of each task, with its service. */
   readonly #taskAt = new Map<string, string>();
-  readonly #networksOf = new Map<string, Set<string>>();
+  readonly #networksOf = new Map<string, Map<string, string>>();
   /** Networks by the node's own and gateway addresses: queries from these come from the host itself. */
   readonly #hostAt = new Map<string, string>();
   /** Rotates the order of addresses in answers. */
@@ -109,7 +87,7 @@ export class NameTable {
       return networkId === undefined
         ? undefined
         : { taskId: '', isInternal: false, networkIds: [networkId] };
-    const networkIds = [...(this.#networksOf.get(taskId) ?? [])];
+    const networkIds = [...(this.#networksOf.get(taskId)?.keys() ?? [])];
     const isInternal = networkIds.every((id) => {
       const zone = this.#zones.get(id);
       return zone !== undefined && (zone.isInternal || zone.isIngress);
@@ -117,22 +95,49 @@ export class NameTable {
     return { taskId, isInternal, networkIds };
   }
 
-  /** The answer for a client; undefined when the name does not belong to any of its networks. */
-  answer({ taskId, networkIds }: DnsClient, name: string, type: number): Answer | undefined {
-    const zones = networkIds
-      .map((id) => this.#zones.get(id))
-      .filter((zone) => zone !== undefined && !zone.isIngress) as Zone[];
-    zones.sort((a, b) => (a.name < b.name ? -1 : 1));
-    const address = reverseLookupAddress(name);
-    const answers = zones.map(
-      (zone): Found =>
-        address === undefined ? forwardLookup(zone, name, taskId) : reverseLookup(zone, address),
-    );
-    const found = answers.find((records) => typeof records === 'object');
-    if (found === undefined)
-      return answers.includes('none') ? own(ResponseCode.NXDOMAIN, []) : undefined;
+  /**
+   * The answer for a client; undefined when the name does not belong to any of its networks.
+   */
+  answer(client: DnsClient, name: string, type: number, aliasCount = 0): Answer | undefined {
+    const found = this.#find(client, name, type);
+    if (found === undefined) return undefined;
+    if (found === 'none') return own(ResponseCode.NXDOMAIN, []);
+    const [alias] = found;
+    if (alias?.type === RecordType.CNAME && type !== RecordType.CNAME) {
+      if (aliasCount === aliasesMax) return failure(ResponseCode.SERVFAIL);
+      const rest = this.answer(client, alias.target, type, aliasCount + 1);
+      if (rest?.code === ResponseCode.SERVFAIL) return rest;
+      const answer = own(rest?.code ?? ResponseCode.NOERROR, [alias, ...(rest?.records ?? [])]);
+      const next = rest === undefined ? alias.target : rest.next;
+      return next === undefined ? answer : { ...answer, next };
+    }
     const wanted = found.filter((record) => type === record.type || type === RecordType.ANY);
     return own(ResponseCode.NOERROR, this.#rotated(wanted));
+  }
+
+  #find({ taskId, networkIds }: DnsClient, name: string, type: number): Found {
+    const zones = networkIds.flatMap((id) => {
+      const zone = this.#zones.get(id);
+      const serviceId = this.#networksOf.get(taskId)?.get(id) ?? '';
+      const isGuest = zone?.services.get(serviceId)?.service.isGuest === true;
+      return zone === undefined || zone.isIngress ? [] : [{ zone, isGuest }];
+    });
+    zones.sort((a, b) => (a.zone.name < b.zone.name ? -1 : 1));
+    const address = reverseLookupAddress(name);
+    const answers = zones.map(({ zone, isGuest }): Found => {
+      if (address !== undefined) return reverseLookup(zone, address);
+      if (zone.namespace !== '' && name === serverName) return recordsAt(zone.gateway);
+      const lookup = (one: string): Found =>
+        declaredLookup(zone, one, type, taskId) ?? forwardLookup(zone, one, taskId);
+      // A guest names the namespace: `db` is never another namespace's database.
+      const plain = isGuest ? forwardLookup(zone, name, taskId) : lookup(name);
+      const short = withoutNamespace(zone, name);
+      return plain ?? (short === undefined ? undefined : lookup(short));
+    });
+    const isOurs =
+      answers.includes('none') ||
+      (isClusterName(name) && zones.some(({ zone }) => zone.namespace !== ''));
+    return answers.find((records) => typeof records === 'object') ?? (isOurs ? 'none' : undefined);
   }
 
   #rotated(records: readonly AnswerRecord[]): readonly AnswerRecord[] {
@@ -155,6 +160,8 @@ export class NameTable {
     const id = now?.id ?? old?.id ?? '';
     const zone = this.#zone(id);
     zone.name = now?.spec?.name ?? '';
+    zone.namespace = now?.spec?.namespace ?? '';
+    zone.gateway = addressed(gatewaysOf(now).find((one) => !one.includes(':')) ?? '', '');
     zone.isIngress = now?.isIngress === true;
     zone.isInternal = now?.spec?.isInternal === true;
     this.#setHostAddresses(id, gatewaysOf(old), 'delete');
@@ -185,6 +192,10 @@ export class NameTable {
         ids?.delete(serviceId);
         if (ids?.size === 0) zone.byName.delete(name);
       }
+      for (const { name } of old.dnsNames) {
+        zone.declared.get(name)?.delete(serviceId);
+        if (zone.declared.get(name)?.size === 0) zone.declared.delete(name);
+      }
       zone.services.delete(serviceId);
       for (const key of keysOf(old)) zone.pointers.delete(key);
     }
@@ -193,6 +204,10 @@ export class NameTable {
         const ids = zone.byName.get(name);
         if (ids === undefined) zone.byName.set(name, new Set([serviceId]));
         else ids.add(serviceId);
+      }
+      for (const one of now.dnsNames) {
+        const byService = zone.declared.get(one.name) ?? new Map<string, DnsName>();
+        zone.declared.set(one.name, byService.set(serviceId, one));
       }
       zone.services.set(serviceId, { service: now, ...addressed(now.address, now.addressV6) });
       for (const key of keysOf(now)) zone.pointers.set(key, { serviceId, slot: 0 });
@@ -222,19 +237,19 @@ export class NameTable {
   }
 
   #addEndpoint(endpoint: Endpoint): void {
-    const { networkId, serviceId, taskId, slot, isServing, isStarted } = endpoint;
+    const { networkId, serviceId, taskId, slot, isServing, isStarted, isLost } = endpoint;
     const zone = this.#zone(networkId);
     const keys = keysOf(endpoint);
     let tasks = zone.tasks.get(serviceId);
     if (tasks === undefined) zone.tasks.set(serviceId, (tasks = new Map()));
     const addresses = addressed(endpoint.address, endpoint.addressV6);
-    tasks.set(taskId, { slot, isServing, isStarted, ...addresses });
+    tasks.set(taskId, { slot, isServing, isStarted, isLost, ...addresses });
     if (isServing) for (const key of keys) zone.pointers.set(key, { serviceId, slot });
     if (endpoint.nodeId !== this.#nodeId) return;
     for (const key of keys) this.#taskAt.set(key, taskId);
     const networkIds = this.#networksOf.get(taskId);
-    if (networkIds === undefined) this.#networksOf.set(taskId, new Set([networkId]));
-    else networkIds.add(networkId);
+    if (networkIds === undefined) this.#networksOf.set(taskId, new Map([[networkId, serviceId]]));
+    else networkIds.set(networkId, serviceId);
   }
 }
 
@@ -258,9 +273,6 @@ function keysOf(object: { readonly address: string; readonly addressV6: string }
     .map(canonical)
     .filter((key) => key !== undefined);
 }
-
-/** `none`: the name belongs to the network but does not exist. */
-type Found = readonly AnswerRecord[] | 'none' | undefined;
 
 /** All records of a name. */
 function forwardLookup(zone: Zone, name: string, asking: string): Found {
@@ -290,15 +302,16 @@ function ownRecords(
   const tasks = zone.tasks.get(serviceId);
   const own = tasks?.get(asking);
   if (tasks === undefined || own === undefined || serviceIds.size > 1) return undefined;
+  // Its mapped ports exist only on the virtual IP.
+  const { portMap = [] } = zone.services.get(serviceId)?.service ?? {};
+  if (part === 'service' && portMap.some(({ port, targetPort }) => port !== targetPort))
+    return undefined;
   const isMeant =
     part === 'service'
       ? tasks.size === 1 || (own.slot > 0 && tasks.values().every(({ slot }) => slot === own.slot))
       : part === own.slot;
   return isMeant ? recordsAt(own) : undefined;
 }
-
-const recordsAt = ({ v4, v6 }: Addressed): readonly AnswerRecord[] =>
-  [v4, v6].filter((record) => record !== undefined);
 
 /**
  * Task records cover the serving tasks or, if there are none, all started tasks: members of a clustered application
@@ -326,6 +339,8 @@ function reverseLookup(zone: Zone, address: string): Found {
   const pointer = zone.pointers.get(address);
   const name = zone.services.get(pointer?.serviceId ?? '')?.service.name ?? '';
   if (pointer === undefined || name === '') return undefined;
-  const target = pointer.slot === 0 ? name : `${pointer.slot}.${name}`;
+  const target =
+    declaredPointer(zone, pointer.serviceId, pointer.slot) ??
+    (pointer.slot === 0 ? name : `${pointer.slot}.${name}`);
   return [{ type: RecordType.PTR, target }];
 }

@@ -56,8 +56,11 @@ export function hostsText(
   hostname: string,
   addresses: readonly string[],
   lines: readonly string[],
+  domainName = '',
 ): string {
-  const own = addresses.filter((address) => address !== '').map((one) => `${one}\t${hostname}`);
+  // The first name is the one that `hostname -f` prints.
+  const names = domainName === '' ? hostname : `${hostname}.${domainName} ${hostname}`;
+  const own = addresses.filter((address) => address !== '').map((one) => `${one}\t${names}`);
   const requested = lines.map((line) => {
     const at = line.indexOf(':');
     return `${line.slice(at + 1).replace(/^\[(.*)\]$/, '$1')}\t${line.slice(0, at)}`;

@@ -10,6 +10,7 @@ import {
   frontendKinds,
   guardParts,
   loadBalancerTable,
+  portMapPart,
   skeleton,
 } from '../load-balancer/structure.ts';
 import { tableText as overlayTable } from '../overlay/rules.ts';
@@ -22,6 +23,8 @@ export function sampleTables(): string {
       drawPart(kind, family, 2),
       ...affinityParts(kind, family, 'sample', 60),
     ]),
+    portMapPart(family),
+    choicePart('vip', family, 2, true),
     ...guardParts(family, 'sample', [family === 4 ? '192.0.2.0/24' : '2001:db8::/64']),
   ]);
   return [

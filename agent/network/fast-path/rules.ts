@@ -76,10 +76,13 @@ function plainRules({ ip }: Family, wire: string): Rules {
  * IPv4 only. A task is identified by its MAC: a reply whose source address has been translated still has the MAC of the
  * task that sent it. The task's address is noted when the reply arrives. It is also the end of the MAC, but nft 1.1 refuses
  * to copy raw bytes into an address.
+ *
+ * Ports are not translated here, so a connection qualifies only if its reply leaves with the ports that it arrived with.
  */
 function translatedRules(wire: string): Rules {
   const [there, back] = [`to_virtual_${wire}`, `from_virtual_${wire}`];
   const senders = `senders_${wire}`;
+  const arrived = `arrived_${wire}`;
   const sender = 'ether saddr . ip daddr . tcp dport';
   const receiver = 'ether daddr . ip saddr . tcp sport';
   const call = 'ip saddr . ip daddr . tcp sport . tcp dport';
@@ -91,6 +94,7 @@ function translatedRules(wire: string): Rules {
       `map ${back} { typeof ${answer} : ip saddr; ${expiry} }`,
       // Outlasts the two above, so that a packet gets both its MAC and its address or neither.
       `map ${senders} { typeof ${sender} : ip saddr; ${expiring(expirySeconds + 1)} }`,
+      `set ${arrived} { typeof ${answer}; ${expiry} }`,
     ],
     fromHosts: [
       `${isMidStream} ip saddr set ${answer} map @${back} fwd to ip daddr map @ip_tasks_${wire}`,
@@ -101,9 +105,9 @@ function translatedRules(wire: string): Rules {
       `${isStartOrEnd} delete @${there} { ${call} : 00:00:00:00:00:00 }`,
     ],
     toTasks: [
-      `meta mark ${translated} update @${there} { ${called} : ether saddr } update @${back} { ${answer} : ip saddr }`,
+      `meta mark ${translated} ${answer} @${arrived} update @${there} { ${called} : ether saddr } update @${back} { ${answer} : ip saddr }`,
     ],
-    sampled: [`update @${senders} { ${sender} : ip saddr }`],
+    sampled: [`update @${senders} { ${sender} : ip saddr } update @${arrived} { ${answer} }`],
   };
 }
 

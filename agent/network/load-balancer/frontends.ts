@@ -1,6 +1,6 @@
 /** Frontends (virtual addresses and published ports) and the set elements that connect them to their backends. Pure. */
 import type { Backend, BackendPool, PoolObserver } from './backend-pool.ts';
-import { affinityParts, choicePart, frontendMaps, drawPart } from './structure.ts';
+import { affinityParts, choicePart, frontendMaps, drawPart, portMapPart } from './structure.ts';
 import type { FrontendKind, Family, Part } from './structure.ts';
 import type { TableContents } from './table-contents.ts';
 
@@ -12,6 +12,8 @@ export interface Frontend {
   readonly key: string;
   /** The tasks' port; undefined = the port the client connected to. */
   readonly targetPort: number | undefined;
+  /** Virtual addresses only: `PROTOCOL . PORT` and the tasks' port, where they differ. */
+  readonly portMap?: readonly (readonly [string, number])[];
   /** 0 = no session affinity. */
   readonly affinitySeconds: number;
 }
@@ -36,11 +38,15 @@ class ActiveFrontend implements PoolObserver {
     this.#pool = pool;
     this.#contents = contents;
     const { kind, family, key, affinitySeconds } = frontend;
-    this.#affinity = affinitySeconds > 0 ? affinityParts(kind, family, key, affinitySeconds) : [];
+    this.#affinity =
+      affinitySeconds > 0 ? affinityParts(kind, family, key, affinitySeconds, this.#isMapped) : [];
   }
 
   open(): void {
-    const { key, targetPort } = this.frontend;
+    const { family, key, targetPort, portMap = [] } = this.frontend;
+    if (this.#isMapped) this.#contents.use(portMapPart(family));
+    for (const [port, target] of portMap)
+      this.#contents.set(this.#maps().targets, `${key} . ${port}`, String(target));
     if (targetPort !== undefined) this.#contents.set(this.#maps().targets, key, String(targetPort));
     for (const part of this.#affinity) this.#contents.use(part);
     this.#pool.subscribe(this);
@@ -64,6 +70,9 @@ class ActiveFrontend implements PoolObserver {
       this.#contents.delete('virtual4', this.frontend.key);
     }
     for (const part of this.#affinity) this.#contents.release(part);
+    for (const [port] of this.frontend.portMap ?? [])
+      this.#contents.delete(this.#maps().targets, `${this.frontend.key} . ${port}`);
+    if (this.#isMapped) this.#contents.release(portMapPart(this.frontend.family));
   }
 
   numberChanged(number: number, backend: Backend | undefined): void {
@@ -110,7 +119,9 @@ class ActiveFrontend implements PoolObserver {
       this.#contents.delete(maps.draws, key);
       return;
     }
-    const part = (this.#hasAffinity ? drawPart : choicePart)(kind, family, count);
+    const part = this.#hasAffinity
+      ? drawPart(kind, family, count)
+      : choicePart(kind, family, count, this.#isMapped);
     this.#chains = [part];
     this.#contents.use(part);
     const [, affinity] = this.#affinity;
@@ -120,6 +131,10 @@ class ActiveFrontend implements PoolObserver {
     }
     this.#contents.set(maps.draws, key, `jump ${part.name}`);
     this.#contents.set(maps.chains, key, `goto ${affinity.name}`);
+  }
+
+  get #isMapped(): boolean {
+    return (this.frontend.portMap?.length ?? 0) > 0;
   }
 
   get #hasAffinity(): boolean {

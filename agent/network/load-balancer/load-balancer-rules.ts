@@ -13,7 +13,7 @@ import type { Claim, Frontend } from './frontends.ts';
 import { HostPorts } from './host-ports.ts';
 import { IngressGuard } from './ingress-guard.ts';
 import { Isolation } from './isolation.ts';
-import { frontendKeys, portName } from './published-port.ts';
+import { frontendKeys, portName, protocolNumber } from './published-port.ts';
 import type { Family } from './structure.ts';
 import { families } from './structure.ts';
 import { TableContents } from './table-contents.ts';
@@ -170,8 +170,11 @@ export class LoadBalancerRules {
 
   #frontendsOf(service: NetworkService): readonly Frontend[] {
     const { sessionAffinitySeconds: affinitySeconds, address, addressV6 } = service;
+    const portMap = service.portMap
+      .filter(({ port, targetPort }) => port !== targetPort)
+      .map((one) => [`${protocolNumber(one)} . ${one.port}`, one.targetPort] as const);
     const virtual = bareAddresses(address, addressV6).map(({ family, address: key }): Frontend => {
-      return { kind: 'vip', family, key, targetPort: undefined, affinitySeconds };
+      return { kind: 'vip', family, key, targetPort: undefined, portMap, affinitySeconds };
     });
     const published = service.ports
       .filter((port) => !this.#hostOwned.has(portName(port)))

@@ -11,7 +11,8 @@ const protocolNumbers: Readonly<Record<number, number>> = {
 };
 
 /** IP protocol number. */
-export const protocolNumber = ({ protocol }: PortConfig): number => protocolNumbers[protocol] ?? 6;
+export const protocolNumber = ({ protocol }: Pick<PortConfig, 'protocol'>): number =>
+  protocolNumbers[protocol] ?? 6;
 
 /** `PROTOCOL . PORT`. */
 export const portName = (port: PortConfig): string =>

@@ -42,7 +42,7 @@ export const frontendMaps = (kind: FrontendKind, family: Family) => ({
   marks: `${kind}${family}_marks`,
   /** Key and mark to address. */
   byMark: `${kind}${family}_by_mark`,
-  /** Key to the tasks' port; not for virtual addresses. */
+  /** Key to the tasks' port. For virtual addresses see `portMapPart`. */
   targets: `${kind}${family}_targets`,
 });
 
@@ -246,14 +246,35 @@ function dnatText(kind: FrontendKind, family: Family, number: string, map: strin
   return kind === 'vip' ? dnat : `${dnat} : ${key} map @${frontendMaps(kind, family).targets}`;
 }
 
-/** Forwards to one of `count` (at least 1) backends. */
-export function choicePart(kind: FrontendKind, family: Family, count: number): Part {
+/** Virtual address, protocol and port to the tasks' port. Must be in use as long as a chain with `isMapped` is. */
+export const portMapPart = (family: Family): Part => ({
+  kind: 'map',
+  name: frontendMaps('vip', family).targets,
+  lines: [`type ${addressType(family)} . inet_proto . inet_service : inet_service`],
+  isKept: false,
+});
+
+/** With `isMapped`, `rule` is first tried with the port from the port map. Other ports fall through. */
+function withPortMap(family: Family, isMapped: boolean, rule: string): readonly string[] {
+  const target = `${ip(family)} daddr . ${port} map @${portMapPart(family).name}`;
+  return isMapped ? [`${rule} : ${target}`, rule] : [rule];
+}
+
+/** Forwards to one of `count` (at least 1) backends. `isMapped`: for virtual addresses with a port map. */
+export function choicePart(
+  kind: FrontendKind,
+  family: Family,
+  count: number,
+  isMapped = false,
+): Part {
   const { backends } = frontendMaps(kind, family);
+  const dnat = dnatText(kind, family, `numgen random mod ${count}`, backends);
   return {
     kind: 'chain',
-    name: `${kind}${family}_of_${count}`,
-    lines: [dnatText(kind, family, `numgen random mod ${count}`, backends)],
-    isKept: true,
+    name: `${kind}${family}${isMapped ? '_mapped' : ''}_of_${count}`,
+    lines: withPortMap(family, isMapped, dnat),
+    // It would keep the port map from being deleted.
+    isKept: !isMapped,
   };
 }
 
@@ -281,6 +302,7 @@ export function affinityParts(
   family: Family,
   key: string,
   seconds: number,
+  isMapped = false,
 ): readonly [Part, Part] {
   const of = keyOf(kind, family);
   const maps = frontendMaps(kind, family);
@@ -297,14 +319,14 @@ export function affinityParts(
   };
   const chain: Part = {
     kind: 'chain',
-    name: `${kind}${family}_affinity_${ending}_${seconds}s`,
+    name: `${kind}${family}${isMapped ? '_mapped' : ''}_affinity_${ending}_${seconds}s`,
     lines: [
       // A backend that accepts no connections is missing from the last map: its clients fall through.
-      `ct mark set ${client} map @${clients} ${remember} ${dnat}`,
+      ...withPortMap(family, isMapped, `ct mark set ${client} map @${clients} ${remember} ${dnat}`),
       `delete @${clients} { ${client} : ct mark }`,
       `${of} vmap @${maps.draws}`,
       remember,
-      dnat,
+      ...withPortMap(family, isMapped, dnat),
     ],
     isKept: false,
   };
