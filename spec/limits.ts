@@ -72,6 +72,8 @@ export const limits = {
   dnsOptionsMax: 32,
   hostsMax: 256,
   allowFromMax: 64,
+  dnsNamesMax: 32,
+  mappedPortsMax: 128,
   /** Per service. */
   routesMax: 1_000,
   routePathLengthMax: 1024,

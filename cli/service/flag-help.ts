@@ -62,6 +62,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--endpoint-mode <mode>': 'endpoint mode: vip or dnsrr (default vip)',
   '--session-affinity <duration>':
     'how long to keep routing a client to the same task; 0 = off (default 0)',
+  '--domainname <name>': "domain that follows the hostname in 'hostname -f'",
   '--limit-cpu <cpus>': 'limit CPUs, e.g. 0.5',
   '--limit-memory <bytes>': 'limit memory, e.g. 64m or 1GiB',
   '--reserve-cpu <cpus>': 'reserve CPUs, e.g. 0.5',
@@ -281,6 +282,20 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     details:
       ': NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS,isolated with one ip per slot',
     remove: 'remove a network attachment',
+  },
+  '--port-map <port:target>': {
+    create: 'forward a port of the virtual IP to another port of the tasks',
+    add: 'add or update a port mapping of the virtual IP',
+    details: ': [NAME=]PORT:TARGET[/udp], with NAME for SRV records',
+    remove: 'remove a port mapping of the virtual IP',
+    key: '<port[/udp]>',
+  },
+  '--dns-name <name>': {
+    create: 'give the service another name on its networks',
+    add: 'add or update a name of the service',
+    details:
+      ': NAME, name=NAME,type=headless|headless-all[,task-prefix=PREFIX], or name=NAME,target=HOST',
+    remove: 'remove a name of the service',
   },
   '--allow-from <service>': {
     create: 'allow a service to connect to this one on isolated networks',

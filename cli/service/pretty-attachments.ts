@@ -4,6 +4,7 @@ import type { PortConfig, Route, Service } from '#proto';
 import { shortDuration } from '#spec/units';
 import { boundAddress } from '#spec/service/bound-address';
 import { routeUrl } from '#spec/service/route-url';
+import { dnsNameSummary, mappedPortText } from '#spec/service/syntax/names';
 import { routeOptions } from '#spec/service/syntax/route';
 import { section, word } from '../output/pretty-sections.ts';
 import type { Line } from '../output/pretty-sections.ts';
@@ -26,10 +27,16 @@ export function networkSections(
     return [nameOf(network), words.filter((one) => one !== '').join(', ') || '-'];
   });
   const mode = spec?.endpoint?.mode ?? EndpointMode.VIP;
+  const { portMap = [], dnsNames = [] } = spec?.endpoint ?? {};
   const seconds = spec?.endpoint?.sessionAffinitySeconds ?? 0;
   return [
     ...section('Networks', attachments),
+    ...section(
+      'DNS names',
+      dnsNames.map((one) => [one.name, dnsNameSummary(one)]),
+    ),
     ...section('Names', [
+      ['Domain name', spec?.task?.domainName ?? ''],
       ['DNS', dns?.nameservers.join(' ') ?? ''],
       ['DNS search', dns?.search.join(' ') ?? ''],
       ['DNS options', dns?.options.join(' ') ?? ''],
@@ -40,6 +47,7 @@ export function networkSections(
         'Mode',
         mode === EndpointMode.VIP && networks.length === 0 ? '' : word(EndpointModeNames, mode),
       ],
+      ['Port map', portMap.map(mappedPortText).join(' ')],
       ['Session affinity', seconds === 0 ? '' : shortDuration(seconds * 1000)],
       ['Allow from', (spec?.allowFrom ?? []).map(nameOf).join(', ')],
       ['Error', endpoint?.error ?? ''],

@@ -49,7 +49,6 @@ const advice: Readonly<Record<string, string>> = {
   '--device-read-iops <limit>': blockDevices,
   '--device-write-bps <limit>': blockDevices,
   '--device-write-iops <limit>': blockDevices,
-  '--domainname <name>': 'use --hostname NAME.DOMAIN',
   '--expose <port>': 'tasks on the same network can connect to all ports: omit it',
   '--gpus <gpus>': 'use --generic-resource gpu=N, and --device for the device nodes',
   '-i, --interactive': attached,

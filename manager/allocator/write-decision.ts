@@ -11,6 +11,7 @@ import type {
   Task,
 } from '#proto';
 import { isWanted, stateOf, statusWith } from '../tasks/task-state.ts';
+import { usesNames } from '../tasks/network-names.ts';
 import { addressKey, portKey, publishedPortsOf } from '../store/network-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import type { Decision, Grant } from './decision.ts';
@@ -219,7 +220,7 @@ function granted(
     message: 'waiting for a node',
     error: '',
   });
-  return { ...task, networks: [...networks], status };
+  return { ...task, networks: [...networks], usesNames: usesNames(tx, networks), status };
 }
 
 function writeGrants(tx: WriteTransaction, grants: readonly Grant[], nowMs: Ms): void {

@@ -35,8 +35,11 @@ export type Reference =
   | { readonly kind: 'secret' | 'config'; readonly file: FileReference }
   | { readonly kind: 'network'; readonly attachment: NetworkAttachmentConfig }
   | { readonly kind: 'volume'; readonly mount: Mount }
-  | { readonly kind: 'image' | 'service' | 'stack' | 'nameserver'; readonly name: string }
   | { readonly kind: 'socket'; readonly socket: proto.DockerSocket }
+  | {
+      readonly kind: 'image' | 'service' | 'stack' | 'nameserver' | 'dnsName';
+      readonly name: string;
+    }
   | { readonly kind: 'port'; readonly port: PortConfig }
   | { readonly kind: 'placement'; readonly placement: Placement }
   | { readonly kind: 'backup'; readonly backup: VolumeBackupPolicy };
@@ -163,7 +166,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
 
   fields(
     proto.NetworkSpec,
-    'driver isIpv6 isInternal isAttachable isEncrypted isIsolated mtu',
+    'driver isIpv6 isInternal isAttachable isEncrypted isIsolated mtu namespace',
     { labels: sharing },
     'name',
   ),
@@ -221,6 +224,9 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     service: (name) => ({ kind: 'service', name }),
   }),
   fields(proto.EndpointSpec, 'mode sessionAffinitySeconds'),
+  fields(proto.MappedPort, 'name protocol port targetPort'),
+  // The target is resolved with the rights of the task that asks.
+  fields(proto.DnsName, 'kind taskPrefix target', { name: (name) => ({ kind: 'dnsName', name }) }),
   fields(
     proto.PortConfig,
     'name targetPort',
@@ -229,7 +235,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   ),
 
   // The host name and the host entries are written to the task's own files.
-  fields(proto.TaskSpec, 'forceUpdate hostname hosts isAtMostOne fsGroup isPidShared', {
+  fields(proto.TaskSpec, 'forceUpdate domainName hostname hosts isAtMostOne fsGroup isPidShared', {
     networks: (networks) => networks.length === 0 && defaultBridge,
     placement: (placement) => ({ kind: 'placement', placement }),
   }),

@@ -19,11 +19,12 @@ import type {
   VolumeBackupPolicy,
 } from '#proto';
 import { satisfiesPlacement } from '#scheduler';
-import { quoted } from '#spec/validation';
+import { isNodeNetwork, quoted } from '#spec/validation';
 import { subnetsOf } from '../networks/write-network.ts';
 import { clusterOf } from '../objects/refs.ts';
 import { portKey } from '../store/network-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
+import { isGuestOn } from '../tasks/network-names.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { onNode, onStacks, usesOf } from './fields.ts';
 import type { Need, Use } from './fields.ts';
@@ -55,6 +56,7 @@ function networkNeed(
   scope: Scope,
   stack: string,
   { network, aliases, addresses }: NetworkAttachmentConfig,
+  what = 'alias',
 ): Need | undefined {
   const found = (scope.tx.get('network', network) ?? scope.tx.byName('network', network))?.spec;
   const need = ownerNeed(scope, stack, 'network', network, found);
@@ -65,9 +67,17 @@ function networkNeed(
   return alias === undefined
     ? undefined
     : onStacks(
-        `the alias ${alias} on the shared network ${found.name}`,
+        `the ${what} ${alias} on the shared network ${found.name}`,
         `use one that begins with ${stack}_`,
       );
+}
+
+/** The same as for an alias on each network that has the name. */
+function dnsNameNeed(scope: Scope, spec: ServiceSpec, name: string): Need | undefined {
+  return (spec.task?.networks ?? [])
+    .filter(({ network }) => !isNodeNetwork(network) && !isGuestOn(scope.tx, spec, network))
+    .map((one) => networkNeed(scope, stackOf(spec), { ...one, aliases: [name] }, 'DNS name'))
+    .find((need) => need !== undefined);
 }
 
 function volumeNeed(scope: Scope, stack: string, { id, spec }: Volume): Need | undefined {
@@ -163,6 +173,8 @@ function lastingNeed(scope: Scope, spec: Labelled, { access }: Use): Need | unde
     }
     case 'network':
       return networkNeed(scope, stack, access.attachment);
+    case 'dnsName':
+      return dnsNameNeed(scope, spec as ServiceSpec, access.name);
     case 'volume':
       return mountNeed(scope, spec as ServiceSpec, access.mount);
     case 'service':

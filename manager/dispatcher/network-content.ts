@@ -14,6 +14,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { isRunning, stateOf } from '../tasks/task-state.ts';
 import { routedPortsOf } from '../ingress/routes.ts';
 import { authServerOf } from '../store/route-keys.ts';
+import { isGuestOn } from '../tasks/network-names.ts';
 import { isOnIngress, isRouteTarget } from '../tasks/network-needs.ts';
 
 /** The network without fields that agents do not need or get in other messages. */
@@ -155,6 +156,8 @@ export function serviceOn(
   const attachment = service.spec?.task?.networks.find(({ network }) => network === networkId);
   const own = service.endpoint?.virtualAddresses.find((one) => one.networkId === networkId);
   const isIngress = tx.get('network', networkId)?.isIngress === true;
+  const isGuest = isGuestOn(tx, service.spec, networkId);
+  const { portMap = [], dnsNames = [] } = (isIngress ? undefined : service.spec?.endpoint) ?? {};
   return NetworkService.create({
     networkId,
     serviceId: service.id,
@@ -168,6 +171,9 @@ export function serviceOn(
     routedPorts: isIngress ? routedPortsOf(tx, service) : [],
     sessionAffinitySeconds: service.spec?.endpoint?.sessionAffinitySeconds ?? 0,
     allowFromIds: allowedIds(service, tx),
+    portMap,
+    dnsNames: isGuest || attachment === undefined ? [] : dnsNames,
+    isGuest,
   });
 }
 

@@ -1,9 +1,15 @@
 /** Conflicts of a service with others: networks, addresses, ports and routes that are in use. */
 import { ClusterError, parseCidr } from '#lib';
-import { PublishMode } from '#proto';
+import { NodeState, PublishMode } from '#proto';
 import type { Network, PortConfig, ServiceSpec } from '#proto';
 import { arePortsInConflict, invalid, isNodeNetwork, isUsable } from '#spec/validation';
-import { addressKey, portKey, publishedPortsOf } from '../store/network-keys.ts';
+import {
+  addressKey,
+  namedNetworksOfService,
+  networksOfTask,
+  portKey,
+  publishedPortsOf,
+} from '../store/network-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { findNetwork, findService } from '../objects/refs.ts';
 import { requireNotGatewayPort } from '../networks/gateway-port.ts';
@@ -67,6 +73,30 @@ export function requireNoServiceConflict(tx: ReadTransaction, id: string, spec: 
   for (const port of spec.endpoint?.ports ?? [])
     if (port.publishedPort !== 0) requirePortFree(tx, id, port);
   requireRoutes(tx, id, spec);
+  requireNewNodes(tx.unscoped ?? tx, id, spec);
+}
+
+/** The version of agents that know port maps and DNS names. */
+const namesVersion = 5;
+
+/** The node of a client resolves and translates. The scheduler keeps later tasks off older nodes. */
+function requireNewNodes(tx: ReadTransaction, id: string, spec: ServiceSpec): void {
+  const before = tx.get('service', id);
+  const known = before === undefined ? [] : namedNetworksOfService(before);
+  const added = namedNetworksOfService({ spec }).filter((one) => !known.includes(one));
+  for (const node of added.length === 0 ? [] : tx.list('node')) {
+    const { storeVersion = 0, hostname = node.id } = node.description ?? {};
+    if (storeVersion >= namesVersion || node.status?.state === NodeState.DOWN) continue;
+    const shared = [...tx.tasksOfNode(node.id)]
+      .flatMap(networksOfTask)
+      .find((one) => added.includes(one));
+    if (shared === undefined) continue;
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `--port-map and --dns-name would not work for the tasks of network ${tx.get('network', shared)?.spec?.name ?? shared} on node ${hostname}: update its tesserad, or drain it`,
+      { details: { field: 'spec.endpoint' } },
+    );
+  }
 }
 
 function requireAddressFree(

@@ -44,6 +44,13 @@ export function networksOfService(service: Service): readonly string[] {
   return [...new Set(ids)];
 }
 
+/** Its networks, if it has a port map or DNS names. */
+export function namedNetworksOfService({ spec }: Pick<Service, 'spec'>): readonly string[] {
+  const { portMap = [], dnsNames = [] } = spec?.endpoint ?? {};
+  if (portMap.length + dnsNames.length === 0) return none;
+  return (spec?.task?.networks ?? []).map(({ network }) => network);
+}
+
 /** `addressKey` of its virtual addresses and of the fixed addresses reserved for its tasks. */
 export function addressesOfService(service: Service): readonly string[] {
   const requested = service.spec?.task?.networks ?? [];

@@ -119,6 +119,7 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'Task.volumes': 1,
   'Task.stopReason': 3,
   'Task.isLost': 3,
+  'Task.usesNames': 5,
   'Service.dependencyStatus': 2,
   'Service.skippedVersion': 3,
   'StackRevision.baseline': 3,

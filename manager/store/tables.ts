@@ -30,6 +30,7 @@ import type { KeysOf } from './index-tree.ts';
 import {
   addressesOfService,
   addressesOfTask,
+  namedNetworksOfService,
   networksOfService,
   networksOfTask,
   publishedPortsOfService,
@@ -78,6 +79,7 @@ export const tables = {
     nameOf: (service) => service.spec?.name ?? '',
     indexes: {
       network: networksOfService,
+      namedNetwork: namedNetworksOfService,
       address: addressesOfService,
       publishedPort: publishedPortsOfService,
       file: filesOfService,

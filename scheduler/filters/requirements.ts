@@ -56,13 +56,15 @@ export function requirementsOf(task: Task): Requirements {
     volumes: existingVolumes(task),
     clusterVolumes: clusterVolumesOf(task),
     hostAccessContainers: askingContainers(task.spec),
-    agentVersion: agentVersionFor(task),
+    agentVersion: Math.max(agentVersionFor(task), hasNames(task) ? 5 : 0),
     perNodeMax: placement?.replicasMaxPerNode ?? 0,
     tolerations: placement?.tolerations ?? [],
     nodeAffinity: compileNodeAffinity(placement),
     stoppedBy: stoppingImpact(task),
   };
 }
+
+const hasNames = ({ spec, usesNames }: Task): boolean => usesNames || Boolean(spec?.domainName);
 
 /** A task on the host network does not need container networks. */
 function stoppingImpact({ spec, networks }: Task): HostProblemImpact {

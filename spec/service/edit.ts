@@ -81,7 +81,9 @@ export function editUpdate(
 
 export function editEndpoint(spec: ServiceSpec, edit: Edit<EndpointSpec>): ServiceSpec {
   const endpoint = edit(spec.endpoint ?? EndpointSpec.create());
-  return endpoint.ports.length === 0 && spec.endpoint === undefined ? spec : { ...spec, endpoint };
+  const { ports, portMap, dnsNames } = endpoint;
+  const isEmpty = ports.length + portMap.length + dnsNames.length === 0;
+  return isEmpty && spec.endpoint === undefined ? spec : { ...spec, endpoint };
 }
 
 /** Throws a usage error if the service has no replicas, or completions in the case of a job. FAILED_PRECONDITION if it is autoscaled. */

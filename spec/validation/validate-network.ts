@@ -13,6 +13,7 @@ import type { Cidr } from '#lib';
 import { NetworkDriver, NetworkDriverNames, NetworkSpec } from '#proto';
 import type { SubnetConfig } from '#proto';
 import { invalid, quoted, requireEnum, requireRange } from './invalid.ts';
+import { requireDnsLabel } from './service/validate-names.ts';
 import { validateLabels } from './validate-labels.ts';
 
 const namePattern = /^[a-zA-Z0-9][\w.-]{0,62}$/;
@@ -145,6 +146,7 @@ export function checkedNetworkSpec(given: NetworkSpec | undefined): NetworkSpec 
     );
   validateLabels('spec.labels', '--label', given.labels);
   validateDriver(given);
+  if (given.namespace !== '') requireDnsLabel('spec.namespace', '--namespace', given.namespace);
   const subnets = normaliseSubnets(given);
   const isIpv6 = given.isIpv6 || subnets.some(({ subnet }) => subnet.includes(':'));
   if (given.mtu !== 0)

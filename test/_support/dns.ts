@@ -12,10 +12,12 @@ export interface Asked {
 
 const types: Readonly<Record<string, number>> = {
   A: 1,
+  CNAME: 5,
   SOA: 6,
   PTR: 12,
   MX: 15,
   AAAA: 28,
+  SRV: 33,
   ANY: 255,
 };
 
@@ -100,6 +102,8 @@ export function read(bytes: Uint8Array): Read {
       at = start + length;
       if (type === 1) return `A ${[...data].join('.')}`;
       if (type === 28) return `AAAA ${data.toString('hex').replace(/(....)(?!$)/g, '$1:')}`;
+      if (type === 5) return `CNAME ${name(start).text}`;
+      if (type === 33) return `SRV ${data.readUInt16BE(4)} ${name(start + 6).text}`;
       if (type === 12) return `PTR ${name(start).text}`;
       return Object.entries(types).find(([, value]) => value === type)?.[0] ?? `type ${type}`;
     });

@@ -43,6 +43,8 @@ const values: Readonly<Record<string, readonly [string, string]>> = {
   '--publish': ['8080:80', 'mode=host,published=53,target=53,protocol=udp,ip=127.0.0.1'],
   '--route': ['a.test=80', 'http://b.test/api=81,sticky'],
   '--network': ['front', 'name=back,alias=x'],
+  '--port-map': ['80:8080', 'dns=53:5353/udp'],
+  '--dns-name': ['www', 'name=peers,type=headless,task-prefix=web'],
   '--allow-from': ['shop', 'cart'],
   '--dns': ['10.0.0.1', '10.0.0.2'],
   '--dns-search': ['a.lan', 'b.lan'],

@@ -12,6 +12,8 @@ import { registerLabCleanup, Lab } from '#test/_support/lab';
 import { poll } from '#test/_support/poll';
 
 const port = 9_000;
+/** On the virtual address only. */
+const mappedPort = 90;
 /** Longer than a connection stays on the fast path before it has to pass the rules again. */
 const seconds = 3;
 
@@ -24,10 +26,10 @@ const sink = `require('node:net').createServer((socket) => {
 }).listen(${port}, '::', () => console.log('listening'))`;
 
 /** Sends for some time, and until its standard input ends. Prints its source port, and at the end what it has sent. */
-const source = (target: string, forSeconds: number, localPort = 0): string => `
+const source = (target: string, forSeconds: number, localPort = 0, toPort = port): string => `
 const hash = require('node:crypto').createHash('sha256'); let bytes = 0;
 let mayEnd = false; process.stdin.resume().on('end', () => { mayEnd = true; });
-const to = { host: '${target}', port: ${port}, localPort: ${localPort} };
+const to = { host: '${target}', port: ${toPort}, localPort: ${localPort} };
 const socket = require('node:net').connect(to, () => {
   console.log(socket.localPort);
   const end = Date.now() + ${forSeconds} * 1000;
@@ -62,7 +64,7 @@ test.before('a lab of two hosts with a service and an allowed client', async () 
   await lab.tsctl(['network', 'create', '--isolated', '--ipv6', 'ov']);
   for (const [name, host, ...more] of [
     ['caller', 'host1'],
-    ['called', 'host2', '--allow-from', 'caller'],
+    ['called', 'host2', '--allow-from', 'caller', '--port-map', `${mappedPort}:${port}`],
   ] as const) {
     const where = ['--constraint', `node.hostname==${host}`, '--network', 'ov', ...more];
     await lab.tsctl(['service', 'create', '--name', name, ...where, 'busybox:latest', ...waiting]);
@@ -98,6 +100,24 @@ test.serial('data on the fast path arrives unchanged', async (t) => {
     t.is(String((await received)[0]).trim(), summary, how);
     t.log(`${how}: ${Math.round(Number(summary.split(' ')[0]) / 1e6)} MB`);
   }
+});
+
+test.serial('a long stream to a mapped port arrives unchanged', async (t) => {
+  const server = start(to, sink);
+  t.teardown(() => void server.kill('SIGKILL'));
+  await once(server.stdout, 'data');
+  const client = start(from, source(await virtualAddress(lab, 'called', 'ov'), 1, 0, mappedPort));
+  t.teardown(() => void client.kill('SIGKILL'));
+  const [sent, received] = [text(client.stdout), once(server.stdout, 'data')];
+  await poll('it has been sampled', async () => {
+    const sets = (await rulesOf('host1')).split(/^\t(?=set|map|chain)/m);
+    return sets.some((set) => set.includes(' ip_seen') && set.includes(`. ${mappedPort} . `));
+  });
+  t.notRegex(await rulesOf('host1'), new RegExp(`\\. ${mappedPort} expires`));
+  client.stdin.end();
+  const [, summary = ''] = (await sent).trim().split('\n');
+  t.is(String((await received)[0]).trim(), summary);
+  t.log(`${Math.round(Number(summary.split(' ')[0]) / 1e6)} MB`);
 });
 
 test.serial('data for a virtual address bypasses the rules of the sender', async (t) => {

@@ -257,7 +257,7 @@ export const portMapPart = (family: Family): Part => ({
 /** With `isMapped`, `rule` is first tried with the port from the port map. Other ports fall through. */
 function withPortMap(family: Family, isMapped: boolean, rule: string): readonly string[] {
   const target = `${ip(family)} daddr . ${port} map @${portMapPart(family).name}`;
-  return isMapped ? [`${rule} : ${target}`, rule] : [rule];
+  return isMapped ? [`meta l4proto { tcp, udp } ${rule} : ${target}`, rule] : [rule];
 }
 
 /** Forwards to one of `count` (at least 1) backends. `isMapped`: for virtual addresses with a port map. */

@@ -16,6 +16,7 @@ interface Options {
   readonly internal?: boolean;
   readonly attachable?: boolean;
   readonly isolated?: boolean;
+  readonly namespace?: string;
   readonly opt?: readonly string[];
   readonly label?: readonly string[];
 }
@@ -44,6 +45,10 @@ export const command: CommandModule = {
       .option('--internal', 'restrict external access to the network')
       .option('--attachable', 'allow standalone containers to attach')
       .option('--isolated', "only allow traffic permitted by 'service create --allow-from'")
+      .option(
+        '--namespace <name>',
+        'also resolve each name on the network as NAME.NAMESPACE[.svc[.cluster.local]]',
+      )
       .option(
         '-o, --opt <key=value>',
         'driver option: mtu=N, or encrypted to encrypt traffic between nodes',
@@ -86,6 +91,7 @@ function specOf(name: string, options: Options): NetworkSpec {
     isAttachable: options.attachable === true,
     isEncrypted,
     isIsolated: options.isolated === true,
+    namespace: options.namespace ?? '',
     mtu,
   });
 }

@@ -87,6 +87,7 @@ function headLines({ id, spec, allocation, error, isIngress }: Network): readonl
       ({ subnet, gateway }): Line => ['Subnet', `${subnet}, gateway ${gateway}`],
     ),
     ['MTU', spec?.mtu ? String(spec.mtu) : ''],
+    ['Namespace', spec?.namespace ?? ''],
     ['Ingress', yes(isIngress)],
     ['Internal', yes(spec?.isInternal)],
     ['Attachable', yes(spec?.isAttachable)],

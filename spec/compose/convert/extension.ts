@@ -29,6 +29,9 @@ const others = [
   'fs-group',
   'share-process-namespace',
   'session-affinity',
+  'port-map',
+  'dns-name',
+  'domainname',
   'allow-from',
   'route',
 ];

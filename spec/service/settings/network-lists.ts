@@ -2,11 +2,12 @@
 import { DnsConfig, NetworkAttachmentConfig } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { UsageError } from '#lib';
-import { editTask } from '../edit.ts';
+import { editEndpoint, editTask } from '../edit.ts';
 import type { ListSetting } from './list-setting.ts';
 import { merged, textList } from './list-setting.ts';
 import { parseBoolean, parseFields } from '../../scalars/key-value.ts';
 import { routeUrl } from '../route-url.ts';
+import { mappedPortKey, mappedPortText, parseDnsName, parseMappedPort } from '../syntax/names.ts';
 import { parseRoute, parseRouteUrl } from '../syntax/route.ts';
 
 /** "NAME", or "name=NAME,alias=db,alias=cache,ip=10.1.0.5,ip=10.1.0.6". */
@@ -78,6 +79,44 @@ const routeList: ListSetting = {
   },
 };
 
+const portMapList: ListSetting = {
+  name: 'port-map',
+  // Several new entries may have the same port, under different names.
+  add: (spec, texts, flag) =>
+    editEndpoint(spec, (endpoint) => {
+      const added = texts.map((text) => parseMappedPort(flag, text));
+      const keys = added.map(mappedPortKey);
+      const kept = endpoint.portMap.filter((one) => !keys.includes(mappedPortKey(one)));
+      const isKnown = added.every((one) =>
+        endpoint.portMap.map(mappedPortText).includes(mappedPortText(one)),
+      );
+      return isKnown ? endpoint : { ...endpoint, portMap: merged(kept, added, mappedPortText) };
+    }),
+  keys: (spec) => (spec.endpoint?.portMap ?? []).map(mappedPortKey),
+  remove: (spec, texts, flag) => {
+    const keys = texts.map((text) => mappedPortKey(parseMappedPort(flag, text)));
+    return editEndpoint(spec, (endpoint) => ({
+      ...endpoint,
+      portMap: endpoint.portMap.filter((one) => !keys.includes(mappedPortKey(one))),
+    }));
+  },
+};
+
+const dnsNameList: ListSetting = {
+  name: 'dns-name',
+  add: (spec, texts, flag) =>
+    editEndpoint(spec, (endpoint) => {
+      const added = texts.map((text) => parseDnsName(flag, text));
+      return { ...endpoint, dnsNames: merged(endpoint.dnsNames, added, ({ name }) => name) };
+    }),
+  keys: (spec) => (spec.endpoint?.dnsNames ?? []).map(({ name }) => name),
+  remove: (spec, texts) =>
+    editEndpoint(spec, (endpoint) => ({
+      ...endpoint,
+      dnsNames: endpoint.dnsNames.filter(({ name }) => !texts.includes(name)),
+    })),
+};
+
 function checkHost(flag: string, text: string): string {
   if (text.indexOf(':') > 0 && !text.endsWith(':')) return text;
   throw new UsageError(`${flag} '${text}': use NAME:ADDRESS`);
@@ -110,6 +149,8 @@ export function withNames(spec: ServiceSpec, names: ReadonlyMap<string, string>)
 export const networkLists: readonly ListSetting[] = [
   routeList,
   networkList,
+  portMapList,
+  dnsNameList,
   textList(
     'allow-from',
     (spec) => spec.allowFrom,

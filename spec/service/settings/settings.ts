@@ -1,6 +1,7 @@
 /** The fields of a service that have a single value. Service files, and the flags and help of tsctl, come from this table. */
 import type { ServiceSpec } from '#proto';
 import { parseBoolean } from '../../scalars/key-value.ts';
+import { editTask } from '../edit.ts';
 import { containerSettings } from './container-settings.ts';
 import { healthSettings, readinessSettings, startupSettings } from './health-settings.ts';
 import { jobSettings } from './job-settings.ts';
@@ -38,6 +39,10 @@ const endpointSettings: readonly Setting[] = [
   {
     name: 'session-affinity',
     set: setSessionAffinity,
+  },
+  {
+    name: 'domainname',
+    set: (spec, domainName) => editTask(spec, (task) => ({ ...task, domainName })),
   },
 ];
 

@@ -4,6 +4,7 @@ import { EndpointMode, EndpointModeNames, PublishMode, UpdateOrder } from '#prot
 import type { DnsConfig, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from '#proto';
 import { invalid, quoted, requireCount, requireDuration, requireEnum } from '../invalid.ts';
 import { limits } from '../../limits.ts';
+import { validateNames } from './validate-names.ts';
 
 /** Networks local to each node: no addresses are assigned on them. */
 const nodeNetworks: ReadonlySet<string> = new Set(['host', 'none', 'bridge']);
@@ -147,4 +148,5 @@ export function validateEndpoint(spec: ServiceSpec): void {
     );
   requireCount('spec.allow_from', '--allow-from', spec.allowFrom, limits.allowFromMax);
   validateFixedAddresses(spec);
+  validateNames(spec, own === undefined && (spec.task?.networks.length ?? 0) > 0);
 }

@@ -1,7 +1,7 @@
 /** Every table, with all of its optional parts, is loaded and read back with the oldest and the newest supported nft. */
 import test from 'ava';
 import { createSocket } from 'node:dgram';
-import { PacketPath, PortConfig } from '#proto';
+import { MappedPort, PacketPath, PortConfig } from '#proto';
 import { toolEnvironment } from '#agent/host/command-io';
 import { fullTable, noTable, portChange } from '#agent/network/bridge/rules';
 import { parseSubnet } from '#agent/network/bridge/subnet';
@@ -71,6 +71,9 @@ function everything(): NetworkChanges {
         routedPorts: n === 2 && i === 2 ? [8080] : [],
         ...at(i),
         sessionAffinitySeconds: i === 3 ? 60 : 0,
+        portMap: (n === 1 ? [Protocol.TCP, Protocol.UDP] : []).map((protocol) =>
+          MappedPort.create({ protocol, port: 80, targetPort: 8080 }),
+        ),
         ports: network.isIngress ? portsFrom(1_000 * i) : [],
       }),
     );
@@ -118,6 +121,11 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js', suites
     );
     t.deepEqual(unused, [], 'every map and set has elements');
     await write(contents.takeAll());
+    const services = everything().services.map((one) => ({ ...one, portMap: [] }));
+    rules.apply(view.apply(NetworkChanges.create({ services })));
+    await write(contents.take());
+    rules.apply(view.apply(everything()));
+    await write(contents.take());
     rules.apply(view.apply(NetworkChanges.create({ isFull: true })));
     await write(contents.take());
     await load('delete table inet tessera_mesh\n');

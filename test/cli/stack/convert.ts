@@ -429,6 +429,8 @@ test('x-tessera has the fields of service files', (t) => {
           'on-volume-loss': 'empty',
           'health-http': '8080/healthz',
           'health-header': ['Host: shop'],
+          'port-map': ['80:8080', 'dns=53:5353/udp'],
+          'dns-name': 'name=peers,type=headless,task-prefix=web',
         },
       }),
       backup: aService({ 'x-tessera': { schedule: '0 3 * * *' } }),
@@ -442,6 +444,13 @@ test('x-tessera has the fields of service files', (t) => {
   t.deepEqual(near?.selector?.labels, { 'service.name': 'shop_db' });
   t.is(web?.volumeLoss, VolumeLossAction.EMPTY);
   t.like(web?.task?.containers[0]?.health?.test, { http: { headers: ['Host: shop'] } });
+  t.like(web?.endpoint, {
+    portMap: [
+      { port: 80, targetPort: 8_080 },
+      { name: 'dns', port: 53 },
+    ],
+    dnsNames: [{ name: 'peers', taskPrefix: 'web' }],
+  });
   t.is(backup?.mode?.kind, 'replicatedJob');
   t.is(backup?.job?.schedule?.cron, '0 3 * * *');
 });

@@ -9,7 +9,17 @@ import { shownSpec, withNotes, withUpdatedNotes } from '#gateway/docker/specs/no
 import { serviceSpecSchema } from '#gateway/docker/specs/schema';
 import type { DockerContainer, DockerSpec } from '#gateway/docker/specs/schema';
 import { specWithoutValues } from '#manager/api/roles/redaction';
-import { ContainerSpec, HealthCheck, Mount, MountKind, Placement, PortConfig } from '#proto';
+import {
+  ContainerSpec,
+  DnsName,
+  HealthCheck,
+  MappedPort,
+  Mount,
+  MountKind,
+  NetworkAttachmentConfig,
+  Placement,
+  PortConfig,
+} from '#proto';
 import { EndpointSpec, RestartPolicy, Route, ServiceSpec, TaskSpec, Toleration } from '#proto';
 import { AutoscaleSpec, SecurityOptions, UpdateConfig, toJson } from '#proto';
 import { normaliseSpec } from '#spec/validation';
@@ -160,10 +170,14 @@ const rich = stored(
     update: UpdateConfig.create({ parallelism: 1, monitorMs: 5_000, canary: 1 }),
     endpoint: EndpointSpec.create({
       sessionAffinitySeconds: 9,
+      portMap: [MappedPort.create({ port: 81, targetPort: 80 })],
+      dnsNames: [DnsName.create({ name: 'www' })],
       ports: [PortConfig.create({ targetPort: 80, publishedPort: 80, hostIp: '127.0.0.1' })],
     }),
     task: TaskSpec.create({
       initContainers: [main],
+      domainName: 'shop.test',
+      networks: [NetworkAttachmentConfig.create({ network: 'front' })],
       containers: [ContainerSpec.create({ name: 'guest', image: 'guest:1' })],
       restart: RestartPolicy.create({ delayMs: 5_000, delayMaxMs: 90_000 }),
       placement: Placement.create({ tolerations: [Toleration.create({ key: 'gpu' })] }),
@@ -175,7 +189,7 @@ test('what Docker lacks survives a whole new spec, as from docker stack deploy',
   const Mounts = read(rich).TaskTemplate?.ContainerSpec?.Mounts?.toReversed();
   const written = {
     Name: 'shop_web',
-    TaskTemplate: { ContainerSpec: { Image: 'web:2', Mounts } },
+    TaskTemplate: { ContainerSpec: { Image: 'web:2', Mounts }, Networks: [{ Target: 'front' }] },
     EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80 }] },
   };
   const task = { ...TaskSpec.create(rich.task), initContainers: [{ ...main, image: 'web:2' }] };

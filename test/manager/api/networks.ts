@@ -29,6 +29,7 @@ import {
   UpdateServiceRequest,
 } from '#proto';
 import type { ServiceSpec } from '#proto';
+import { parseDnsName, parseMappedPort } from '#spec/service/syntax/names';
 import { aCall, aReadyNode, aSpec, makeTestControl, refusal } from '#test/_support/control';
 import type { TestControl } from '#test/_support/control';
 import { aTask } from '#test/_support/objects';
@@ -50,6 +51,7 @@ function subnet(text: string, init: Partial<SubnetConfig> = {}): SubnetConfig {
 const refused: readonly (readonly [Spec, string])[] = [
   [{ name: '' }, 'invalid network name ""'],
   [{ name: '-a' }, 'invalid network name "-a"'],
+  [{ namespace: 'a.b' }, 'invalid --namespace "a.b"'],
   [{ name: 'ingress' }, 'network name "ingress" is reserved'],
   [{ name: 'Host' }, 'network name "host" is reserved'],
   [
@@ -184,7 +186,27 @@ const ingress = PortConfig.create({ targetPort: 80, publishedPort: 80, mode: Pub
 const dnsrr = EndpointSpec.create({ mode: EndpointMode.DNSRR });
 const startFirst = UpdateConfig.create({ order: UpdateOrder.START_FIRST });
 
+function named(names: string, ports = '', init: Partial<EndpointSpec> = {}): ServiceSpec {
+  const dnsNames = (names.match(/\S+/g) ?? []).map((text) => parseDnsName('', text));
+  const portMap = (ports.match(/\S+/g) ?? []).map((text) => parseMappedPort('', text));
+  return on([{ network: 'ov' }], { endpoint: EndpointSpec.create({ dnsNames, portMap, ...init }) });
+}
+
 const refusedServices: readonly (readonly [ServiceSpec, string])[] = [
+  [named('', '80:81 80:82'), 'INVALID_SPEC: --port-map leads port 80 to both 81 and 82'],
+  [
+    named('', '80:81', { mode: EndpointMode.DNSRR }),
+    'INVALID_SPEC: --port-map requires --endpoint-mode vip',
+  ],
+  [
+    named('a', '', { mode: EndpointMode.DNSRR }),
+    'INVALID_SPEC: --dns-name a requires --endpoint-mode vip',
+  ],
+  [{ ...named('a'), task: on([]).task }, 'INVALID_SPEC: --dns-name requires a --network'],
+  [named('a a'), 'INVALID_SPEC: duplicate --dns-name a'],
+  [named('a..b'), 'INVALID_SPEC: invalid --dns-name "a..b"'],
+  [named('name=a,type=external'), 'INVALID_SPEC: invalid --dns-name target ""'],
+  [named('name=a,task-prefix=a'), 'INVALID_SPEC: --dns-name a has a task-prefix'],
   [on([{ network: 'nowhere' }]), "NOT_FOUND: network nowhere not found: see 'tsctl network ls'"],
   [on([{ network: 'ov' }, { network: 'net1' }]), 'INVALID_SPEC: duplicate --network ov'],
   [
@@ -308,7 +330,7 @@ test('a single service can be isolated only on a network with a namespace', asyn
   t.true(published?.isIsolated);
 });
 
-test('changing networks replaces the tasks; changing allowed services does not', async (t) => {
+test('changing networks replaces the tasks; changing allowed services, names or mapped ports does not', async (t) => {
   const own = await withNetwork();
   await put(own, on([{ network: 'ov' }]));
   await put(own, aSpec({ name: 'caller' }));
@@ -323,6 +345,8 @@ test('changing networks replaces the tasks; changing allowed services does not',
     return answer.service?.specVersion ?? 0;
   };
   t.is(await update((spec) => ({ ...spec, allowFrom: ['caller'] })), 1);
+  const { endpoint } = named('www', '80:81 web=80:81 80:82/udp');
+  t.is(await update((spec) => ({ ...spec, endpoint })), 1);
   const changed = await update((spec) => ({ ...spec, task: on([{ network: 'other' }]).task }));
   t.true(changed > 1);
 });
@@ -408,4 +432,19 @@ test('address pools cannot be changed after the cluster was created', async (t) 
     await refusal(own.control.updateCluster(request, call)),
     /^FAILED_PRECONDITION: the address pools and the data path port cannot be changed/,
   );
+});
+
+test('a port map is refused while an older node has a task on the network', async (t) => {
+  const own = await withNetwork();
+  const networks = [NetworkAddress.create({ networkId: 'net1', address: '10.1.0.7' })];
+  await own.store.update((tx) => tx.create('task', aTask({ id: 't1', nodeId: 'n1', networks })));
+  t.regex(
+    await put(own, named('', '80:81')),
+    /^FAILED_PRECONDITION: .* network ov on node host1: update/,
+  );
+  await own.store.update((tx) => {
+    const description = NodeDescription.create({ storeVersion: 5 });
+    for (const node of tx.list('node')) tx.update('node', { ...node, description });
+  });
+  t.is(await put(own, named('', '80:81')), 'accepted');
 });

@@ -4,27 +4,29 @@ import {
   AttachContainer,
   CopyPhase,
   DeployStackRequest,
-  ExecProcess,
-  HeldCopy,
-  ReadFiles,
-  WriteFiles,
-  UpdateState,
-  UpdateStatus,
   DnsConfig,
+  DnsName,
+  EndpointSpec,
+  ExecProcess,
   ExecStart,
+  HeldCopy,
   HeldImages,
   LoadImageHeader,
   NetworkAllocation,
   NetworkSpec,
+  ReadFiles,
   RegistryAuth,
   RestoreVolumeHeader,
   Role,
   SecretSpec,
   ServiceDependency,
   SubnetConfig,
+  UpdateState,
+  UpdateStatus,
   VolumeBackupPolicy,
   VolumeSpec,
   FileReference,
+  WriteFiles,
 } from '#proto';
 import type { PlanChangesResponse } from '#proto';
 import type { ControlHandlers } from '#manager/api/options';
@@ -144,6 +146,13 @@ test('on a shared network, a stack has only its own names and no fixed addresses
     { addresses: ['10.0.0.9'] },
   ])
     t.regex(await world.create(world.ann, 'a_web', on('proxy', more)), needsHost);
+  const named = (name: string) => {
+    const endpoint = EndpointSpec.create({ dnsNames: [DnsName.create({ name })] });
+    const spec = { ...aStackService('a_named', on('proxy')), endpoint };
+    return world.ask(world.ann, 'createService', { spec });
+  };
+  for (const name of ['b_web', 'db', 'a_x.example.com']) t.regex(await named(name), needsHost);
+  t.is(await named('a_x'), 'accepted');
   t.is(await world.create(world.ann, 'a_web', on('proxy', { aliases: ['a_www'] })), 'accepted');
   t.is(await world.create(world.hank, 'a_db', on('proxy', { aliases: ['db'] })), 'accepted');
   t.regex(await world.ask(world.ann, 'removeNetwork', { ref: 'proxy' }), /^NOT_FOUND|^PERMISSION/);

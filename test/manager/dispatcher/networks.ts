@@ -2,9 +2,11 @@
 import test from 'ava';
 import {
   ClusterSpec,
+  DnsName,
   EndpointMode,
   EndpointSpec,
   HostAddresses,
+  MappedPort,
   NetworkAddress,
   NetworkAttachmentConfig,
   NetworkChanges,
@@ -164,6 +166,28 @@ test('a service is published on each of its networks, with its address and alias
   await own.store.update((tx) => tx.remove('service', 's2'));
   await own.clock.advance(100);
   t.like(agent.view.services.get('a/s1'), { ...expected, allowFromIds: [] });
+});
+
+test('a service has its DNS names only in its first namespace', async (t) => {
+  const dnsNames = [DnsName.create({ name: 'db' })];
+  const portMap = [MappedPort.create({ port: 80, targetPort: 81 })];
+  const ids = ['a', 'prod', 'dev'];
+  const own = await made((tx) => {
+    for (const id of ids.slice(1))
+      tx.create('network', {
+        ...aNetwork(id),
+        spec: NetworkSpec.create({ name: id, namespace: id }),
+      });
+    const service = serviceOn('s1', ids);
+    const endpoint = EndpointSpec.create({ dnsNames, portMap });
+    tx.create('service', { ...service, spec: ServiceSpec.create({ ...service.spec, endpoint }) });
+    tx.create('task', onNetworks('t1', ids));
+  });
+  const { services } = (await own.join('n1')).view;
+  for (const id of ['a', 'prod'])
+    t.like(services.get(`${id}/s1`), { dnsNames, portMap, isGuest: false });
+  t.deepEqual(services.get('dev/s1')?.dnsNames, []);
+  t.like(services.get('dev/s1'), { portMap, isGuest: true });
 });
 
 test('a service stays published on a network it has left until its last task has left', async (t) => {

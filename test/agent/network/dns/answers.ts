@@ -18,6 +18,7 @@ import { decide } from '#agent/network/dns/decide';
 import { MessageReader, framed } from '#agent/network/dns/frames';
 import { NameTable, ttlSeconds } from '#agent/network/dns/name-table';
 import { resolversIn } from '#agent/network/dns/resolvers';
+import { parseDnsName, parseMappedPort } from '#spec/service/syntax/names';
 import { ask, read } from '#test/_support/dns';
 import type { Asked, Read } from '#test/_support/dns';
 
@@ -395,4 +396,148 @@ test('name servers are read from resolv.conf, without our own', (t) => {
     'fe80::1%eth0',
     '192.0.2.2',
   ]);
+});
+
+const named = (names: readonly string[], ports: readonly string[] = []) => ({
+  dnsNames: names.map((text) => parseDnsName('', text)),
+  portMap: ports.map((text) => parseMappedPort('', text)),
+});
+
+const dbNames = named(
+  [
+    'pg',
+    'name=ready,type=headless,task-prefix=db',
+    'name=all,type=headless-all,task-prefix=db',
+    'name=plain,type=headless',
+  ],
+  ['sql=80:5432', 'also=80:5432', 'stats=9125/udp'],
+);
+const full = '.prod.svc.cluster.local';
+
+/** In the namespace prod, db-0 serves, db-1 has started and db-2 has not. The client is 10.0.0.9. */
+const prod = (): World =>
+  new World({
+    networks: [aNetwork('front', '10.0.0.1', { namespace: 'prod' })],
+    services: [service('front', 'db', { address: '10.0.0.2', ...dbNames })],
+    endpoints: [
+      task('front', 'd1', '10.0.0.21', { serviceId: 'db', slot: 1, isStarted: true }),
+      task('front', 'd2', '10.0.0.22', {
+        serviceId: 'db',
+        slot: 2,
+        isStarted: true,
+        isServing: false,
+      }),
+      task('front', 'd3', '10.0.0.23', {
+        serviceId: 'db',
+        slot: 3,
+        isServing: false,
+        nodeId: 'n1',
+      }),
+      task('front', 'me', '10.0.0.9', { serviceId: 'client', nodeId: 'n1' }),
+    ],
+  });
+const missing = { code: 3, isAuthoritative: true };
+
+test('in a namespace every name has four forms, and unknown names of the cluster stay in it', (t) => {
+  const world = prod();
+  for (const ending of ['', '.prod', '.prod.svc', full]) {
+    for (const name of ['pg', 'db']) t.deepEqual(world.records(name + ending), ['A 10.0.0.2']);
+    t.deepEqual(world.records(`db-0.ready${ending}`), ['A 10.0.0.21']);
+  }
+  for (const name of [`other${full}`, 'pg.dev.svc', 'pg.svc.cluster.local', `example.com${full}`])
+    t.like(world.ask(name), missing, name);
+  for (const name of ['pg.dev', 'other.prod', 'www.ready']) t.is(world.ask(name), 'forward', name);
+  t.deepEqual(world.records('kube-dns.kube-system.svc.cluster.local'), ['A 10.0.0.1']);
+  for (const name of ['web.front', 'web.front.svc.cluster.local'])
+    t.is(front().ask(name), 'forward');
+});
+
+test('a headless name has the ready tasks, or all, and names them from 0', (t) => {
+  const world = prod();
+  t.deepEqual(world.records('ready'), ['A 10.0.0.21']);
+  t.deepEqual(world.records('all'), ['A 10.0.0.21', 'A 10.0.0.22', 'A 10.0.0.23']);
+  t.deepEqual(world.records('db-2.all'), ['A 10.0.0.23']);
+  for (const name of ['db-2.ready', 'db-3.all']) t.like(world.ask(name), missing, name);
+  t.deepEqual(world.records('db-2.ready', 'A', '10.0.0.23'), ['A 10.0.0.23'], 'its own name');
+  t.deepEqual(world.records('21.0.0.10.in-addr.arpa', 'PTR'), [`PTR db-0.ready${full}`]);
+  const next = task('front', 'd4', '10.0.0.24', { serviceId: 'db', slot: 1, isServing: false });
+  world.change({ endpoints: [next] });
+  t.deepEqual(world.records('db-0.all'), ['A 10.0.0.21'], 'not yet its successor');
+  world.change({ removedEndpoints: ['front/d1'] });
+  t.deepEqual(world.records('db-0.all'), ['A 10.0.0.24']);
+  t.like(world.ask('ready'), missing);
+  world.change({ endpoints: [{ ...next, isLost: true }] });
+  t.like(world.ask('db-0.all'), missing);
+  world.change({ services: [service('front', 'db', named(['pg']))] });
+  t.is(world.ask('all'), 'forward');
+});
+
+test('the only task of a service gets the virtual IP if that has other ports', (t) => {
+  const world = prod();
+  const own = (ports: readonly string[], name: string) => {
+    world.change({
+      services: [service('front', 'client', { address: '10.0.0.3', ...named(['me'], ports) })],
+    });
+    return world.records(name);
+  };
+  t.deepEqual(own(['http=80'], 'client'), ['A 10.0.0.9']);
+  t.deepEqual(own(['80:8080'], 'client'), ['A 10.0.0.3']);
+  t.deepEqual(own([], 'me'), ['A 10.0.0.3']);
+});
+
+test('a name of two services leaves out the one without ready tasks', (t) => {
+  const world = prod();
+  world.change({ services: [service('front', 'web', { address: '10.0.0.3', ...named(['pg']) })] });
+  t.deepEqual(world.records('pg'), ['A 10.0.0.2']);
+  world.change({ endpoints: [task('front', 'w1', '10.0.0.11')] });
+  t.deepEqual(world.records('pg'), ['A 10.0.0.2', 'A 10.0.0.3']);
+  world.change({ removedEndpoints: ['front/d1', 'front/w1'] });
+  t.deepEqual(world.records('pg'), ['A 10.0.0.2', 'A 10.0.0.3']);
+});
+
+test("SRV records have the virtual IP's ports, or the tasks and their own ports", (t) => {
+  const world = prod();
+  const srv = (name: string) => world.records(name, 'SRV');
+  t.deepEqual(srv('_sql._tcp.pg.prod'), [`SRV 80 pg${full}`]);
+  t.deepEqual(srv('_stats._udp.db'), [`SRV 9125 db${full}`]);
+  t.deepEqual(srv('pg'), [`SRV 80 pg${full}`, `SRV 9125 pg${full}`]);
+  t.deepEqual(
+    srv('_sql._tcp.all'),
+    [0, 1, 2].map((n) => `SRV 5432 db-${n}.all${full}`),
+  );
+  t.deepEqual(srv('_sql._tcp.plain'), [`SRV 5432 10-0-0-21.plain${full}`]);
+  t.deepEqual(world.records(`10-0-0-21.plain${full}`), ['A 10.0.0.21']);
+  t.like(world.ask('_sql._udp.pg', 'SRV'), missing);
+});
+
+test('another namespace is visible only from its network, and only with its name', (t) => {
+  const world = prod();
+  world.change({
+    networks: [aNetwork('a', '10.0.1.1', { namespace: 'dev' })],
+    services: [service('a', 'dev_db', { address: '10.0.1.2', ...named(['pg', 'cache']) })],
+  });
+  t.like(world.ask('pg.dev.svc.cluster.local'), missing);
+  world.change({
+    services: [service('a', 'client', { isGuest: true })],
+    endpoints: [task('a', 'me', '10.0.1.9', { serviceId: 'client', nodeId: 'n1' })],
+  });
+  t.deepEqual(world.records('pg.dev'), ['A 10.0.1.2']);
+  t.deepEqual(world.records('pg'), ['A 10.0.0.2']);
+  t.is(world.ask('cache'), 'forward');
+});
+
+test('an external name is followed within the cluster, but not in a loop or out of an internal network', (t) => {
+  const world = prod();
+  const names = [
+    'name=a,target=b',
+    `name=b,target=pg${full}`,
+    'name=c,target=c',
+    'name=d,target=x.test',
+  ];
+  world.change({ services: [service('front', 'client', named(names))] });
+  t.deepEqual(world.records('a'), ['A 10.0.0.2', 'CNAME b', `CNAME pg${full}`]);
+  t.like(world.ask('c'), { code: 2, records: [] });
+  t.is(world.ask('d'), 'forward');
+  world.change({ networks: [aNetwork('front', '10.0.0.1', { isInternal: true })] });
+  t.deepEqual(world.records('d'), ['CNAME x.test']);
 });

@@ -1,5 +1,6 @@
 /** The name server with real sockets; loopback addresses are used as gateways. */
 import { createSocket } from 'node:dgram';
+import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
@@ -27,6 +28,7 @@ import { connectionsPerClientMax } from '#agent/network/dns/listener-io';
 import { MessageReader, framed } from '#agent/network/dns/frames';
 import { NameServer } from '#agent/network/dns/name-server-io';
 import { LiveNetworkView } from '#agent/network/view/view';
+import { parseDnsName, parseMappedPort } from '#spec/service/syntax/names';
 import { ask, read } from '#test/_support/dns';
 import type { Read } from '#test/_support/dns';
 import { freePort } from '#test/_support/free-port';
@@ -307,4 +309,31 @@ test('saved state is used after a delay, state from the managers immediately', a
   t.is(lonely.listening.length, 0);
   await clock.advance(3_000);
   await listens(lonely);
+});
+
+test("Node's resolver follows an external name to another server, and reads SRV records", async (t) => {
+  const upstream = await running(t, 1, { gateway: '127.0.0.1' });
+  await poll('the other server listens', () => upstream.server.listening.length === 1);
+  const { server, view, port } = await running(t, upstream.port);
+  const dnsNames = ['name=far,target=tasks.web', 'name=gone,target=9.web', 'near'];
+  const changes = NetworkChanges.create({
+    removedServices: ['front/web'],
+    services: [
+      NetworkService.create({
+        networkId: 'front',
+        serviceId: 'app',
+        dnsNames: dnsNames.map((text) => parseDnsName('', text)),
+        portMap: [parseMappedPort('', 'http=8000:80')],
+      }),
+    ],
+  });
+  await server.apply(view, view.apply(changes));
+  const resolver = new Resolver();
+  resolver.setLocalAddress('127.0.0.1');
+  resolver.setServers([`127.0.0.2:${port}`]);
+  // More than fit into a datagram.
+  t.is(new Set(await resolver.resolve4('far')).size, 60);
+  t.deepEqual(await resolver.resolveCname('far'), ['tasks.web']);
+  await t.throwsAsync(resolver.resolve4('gone'), { code: 'ENOTFOUND' });
+  t.like(await resolver.resolveSrv('_http._tcp.near'), [{ name: 'near', port: 8_000 }]);
 });

@@ -67,3 +67,7 @@ test('the gateways are those of the first network other than the ingress network
   t.deepEqual(gatewaysOfTask(view, on('in')), []);
   t.deepEqual(gatewaysOfTask(view, on()), []);
 });
+
+test('with a domain name, the full name comes first', (t) => {
+  t.regex(hostsText('db-0', ['10.0.0.9'], [], 'db.prod'), /^10\.0\.0\.9\tdb-0\.db\.prod db-0$/m);
+});
