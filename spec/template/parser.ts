@@ -230,7 +230,8 @@ export class Parser {
     const { variables, isAssignment } = this.#declaration(where);
     const commands: TemplateCommand[] = [];
     do commands.push(this.#command(where, commands.length > 0));
-    while (this.#isMark('|') && this.#next());
+    // As in Go, a pipe at the end is allowed.
+    while (this.#isMark('|') && this.#next() && this.#peek().kind !== 'close');
     if (isAssignment) {
       for (const name of variables) this.#checkVariable(name, first);
     } else this.#variables.push(...variables);
