@@ -1,5 +1,6 @@
 /** Reads a chart folder, skipping the files that its .helmignore matches. */
-import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
+import { lstatSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { realpath } from 'node:fs/promises';
 import { join, resolve, sep } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
 import { globExpression } from '#spec/chart/chart-functions-io';
@@ -57,31 +58,33 @@ export async function readChartFolder(folder: string): Promise<ChartFiles> {
   const files = new Map<string, Uint8Array>();
   let bytes = 0;
   let isIgnored: IsIgnored = ignoreRules('');
-  const read = async (path: string): Promise<void> => {
+  // Synchronous calls read hundreds of small files several times faster.
+  const read = (path: string): void => {
     const full = join(top, path);
+    const own = lstatSync(full);
     // A symlink may point to another file in the chart, but not to other files on this machine.
-    if ((await lstat(full)).isSymbolicLink() && !(await realpath(full)).startsWith(top + sep))
+    if (own.isSymbolicLink() && !realpathSync(full).startsWith(top + sep))
       throw new ClusterError('INVALID_ARGUMENT', `${full}: the symlink points outside the chart`);
-    const stats = await stat(full);
+    const stats = own.isSymbolicLink() ? statSync(full) : own;
     if (isIgnored(path, stats.isDirectory())) return;
     if (stats.isDirectory()) {
-      for (const name of (await readdir(full)).toSorted()) await read(`${path}/${name}`);
+      for (const name of readdirSync(full).toSorted()) read(`${path}/${name}`);
       return;
     }
     if (!stats.isFile()) throw new ClusterError('INVALID_ARGUMENT', `${full}: not a regular file`);
     bytes += stats.size;
     if (bytes > chartBytesMax || files.size >= chartFilesMax) throw tooLarge(folder);
-    files.set(path, await readFile(full));
+    files.set(path, readFileSync(full));
   };
   try {
-    const names = (await readdir(top)).toSorted();
+    const names = readdirSync(top).toSorted();
     if (!names.includes('Chart.yaml'))
       throw new ClusterError('NOT_FOUND', `${folder} is not a chart: it has no Chart.yaml`);
     if (names.includes('.helmignore')) {
-      await read('.helmignore');
+      read('.helmignore');
       isIgnored = ignoreRules(textOfFile(files, '.helmignore', resolve(top, '.helmignore')) ?? '');
     }
-    for (const name of names) if (name !== '.helmignore') await read(name);
+    for (const name of names) if (name !== '.helmignore') read(name);
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     throw new ClusterError('INVALID_ARGUMENT', `${folder}: ${messageOf(error)}`, { cause: error });

@@ -3,10 +3,9 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ClusterError } from '#lib';
 import { readDataFile } from '#lib/text-file-io';
-import { unpackChart } from './chart-archive-io.ts';
 import { chartBytesMax, readChartFolder } from './chart-folder-io.ts';
 import { readChart } from '#spec/chart/chart';
-import type { Chart, ChartDependency } from '#spec/chart/chart';
+import type { Chart, ChartDependency, ChartFiles } from '#spec/chart/chart';
 import { fits } from '#spec/chart/resolve-values';
 
 export interface ChartSource {
@@ -24,6 +23,10 @@ type Pull = (source: ChartSource) => Promise<Uint8Array>;
 
 export const isInRepository = (reference: string): boolean =>
   /^\w[\w.-]*\/\w[\w.-]*$/.test(reference) && !reference.endsWith('.tgz');
+
+/** Loaded only for archives, to keep the start short. */
+const unpackChart = async (place: string, archive: Uint8Array): Promise<ChartFiles> =>
+  (await import('./chart-archive-io.ts')).unpackChart(place, archive);
 
 /** Maximum length of a dependency chain. */
 const depthMax = 10;

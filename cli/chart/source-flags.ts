@@ -4,10 +4,8 @@ import { ClusterError, UsageError } from '#lib';
 import { warner } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import { readInput } from '../files/input-file-io.ts';
-import { pullChart } from './chart-registry-io.ts';
 import type { Chart } from '#spec/chart/chart';
 import type { PulledChart } from './chart-registry-io.ts';
-import { downloadChart, knownRepositories, pullFromRepository } from './chart-repository-io.ts';
 import { isInRepository, openChart } from './open-chart.ts';
 import type { ChartSource } from './open-chart.ts';
 import type { Login, RegistryAccess } from './registry-request-io.ts';
@@ -71,6 +69,9 @@ export async function pullSource(
   { reference, version, repository, isDependency = false }: ChartSource,
   flags: SourceFlags,
 ): Promise<PulledChart> {
+  // Loaded only here, to keep the start short for local charts.
+  const { pullChart } = await import('./chart-registry-io.ts');
+  const { downloadChart, knownRepositories, pullFromRepository } = await import('./chart-repository-io.ts');
   const access = await registryAccess(cli, flags);
   // The login is for the chart that the user has named.
   const login = isDependency ? undefined : await loginOf(cli, flags);

@@ -49,6 +49,7 @@ export { put } from './functions/arguments.ts';
 export { toYaml } from './functions/encoding.ts';
 export { globExpression, linearExpression } from './functions/expressions.ts';
 export { toHelmYaml } from './functions/kubernetes.ts';
+export { readPlainValues } from './functions/plain-values.ts';
 export { matchesVersion } from './functions/versions.ts';
 export { parseYaml } from './functions/yaml.ts';
 

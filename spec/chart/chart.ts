@@ -4,7 +4,7 @@ import { parseDocument } from 'yaml';
 import { ClusterError, decodeText, messageOf } from '#lib';
 import type { Values } from './values.ts';
 import { likelyFormat } from './chart-format.ts';
-import { parseYaml } from './chart-functions-io.ts';
+import { parseYaml, readPlainValues } from './chart-functions-io.ts';
 import { exceededExpansion, exceededLimit, positionIn } from '../yaml/yaml-limits.ts';
 import type { Excess } from '../yaml/yaml-limits.ts';
 import { findYamlMistake } from '../yaml/yaml-mistakes.ts';
@@ -15,6 +15,8 @@ import { isValues, overlay } from './values.ts';
  * the error's location.
  */
 export function readChartYaml(file: string, text: string, { mayRepeatKeys = false } = {}): Values {
+  const plain = readPlainValues(text);
+  if (plain !== undefined) return plain;
   const invalid = (why: string, cause?: unknown): ClusterError =>
     new ClusterError('INVALID_ARGUMENT', `${file}: ${why}`, { cause });
   const refuse = (excess: Excess | undefined): void => {

@@ -9,7 +9,6 @@ import type { Values } from './values.ts';
 import { kubernetesStack } from './kubernetes-release.ts';
 import type { KubernetesOptions } from './kubernetes-release.ts';
 import type { Release } from './template-data.ts';
-import { stackOf } from './release-spec.ts';
 
 export interface Finding {
   readonly severity: 'INFO' | 'WARNING' | 'ERROR';
@@ -55,6 +54,8 @@ export async function lintChart(
       const warn = (text: string): unknown => find('WARNING', text);
       kubernetesStack(rendered, release, undefined, () => rendered, { ...environment, warn });
     } else if (needed.size === 0) {
+      // Loaded only for Compose charts, to keep the start short.
+      const { stackOf } = await import('./release-spec.ts');
       const stack = await stackOf('test-release', rendered, { ...environment, isChecked: true });
       for (const warning of stack.warnings) find('WARNING', warning);
     }

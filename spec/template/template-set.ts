@@ -80,7 +80,8 @@ export class TemplateSet {
   /** Like `include`, but for template text, whose definitions are local to it. */
   evaluate(text: string, data: unknown): string {
     const definitions = this.#definitions;
-    this.#definitions = new Map(definitions);
+    // Charts call this often, and copying all definitions is the larger part of it.
+    if (/define|block/.test(text)) this.#definitions = new Map(definitions);
     try {
       this.add(evaluatedName, text);
       return this.include(evaluatedName, data);

@@ -8,6 +8,7 @@ import type { TemplateFunctions } from '../../template/values.ts';
 import { printed, text, textOfBytes } from './arguments.ts';
 import { asDict, asList, escapeHtml, plain } from './encoding.ts';
 import { writeGoYaml } from './go-yaml.ts';
+import { readPlainValues } from './plain-values.ts';
 import { writeToml } from './toml.ts';
 import { parseYaml } from './yaml.ts';
 
@@ -58,7 +59,7 @@ export const kubernetesFunctions: TemplateFunctions = {
     Object.entries(withMust).map(([name, call]) => [`mustT${name.slice(1)}`, call]),
   ),
   toYamlPretty: (value) => writeGoYaml(plain(value), { width: Infinity, listIndent: 2 }),
-  fromYaml: asDict(readYaml),
+  fromYaml: asDict((value) => readPlainValues(text(value)) ?? readYaml(value)),
   fromYamlArray: asList(readYaml),
   b64dec: fromBase64,
   quote: (...args) =>

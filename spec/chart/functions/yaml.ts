@@ -3,12 +3,12 @@ import { YAMLParseError, isScalar, parseAllDocuments, stringify, visit } from 'y
 import type { Document, ScalarTag } from 'yaml';
 
 /** `enabled: no` is false. */
-const words: ScalarTag = {
+export const words = {
   tag: 'tag:yaml.org,2002:bool',
   default: true,
   test: /^(?:y|Y|yes|Yes|YES|on|On|ON|n|N|no|No|NO|off|Off|OFF)$/,
-  resolve: (text) => /^(?:y|yes|on)$/i.test(text),
-};
+  resolve: (text: string): boolean => /^(?:y|yes|on)$/i.test(text),
+} satisfies ScalarTag;
 
 /** `0440` is 288. */
 const octal: ScalarTag = {
@@ -53,7 +53,7 @@ export function parseYaml(text: string): readonly Document[] {
       },
       // A key such as `y` or `on` is a name.
       Pair: (_, { key }) => {
-        if (isScalar(key) && typeof key.value === 'boolean' && words.test?.test(key.source ?? ''))
+        if (isScalar(key) && typeof key.value === 'boolean' && words.test.test(key.source ?? ''))
           key.value = key.source;
       },
     });

@@ -13,15 +13,20 @@ const keyPattern = /^(?:([\w./][\w./-]{0,500})|"([\w./-]{1,500})"):(?: +|$)/;
 const quoted = /^(?:'((?:[^']|'')*)'|("(?:[^"\\]|\\["\\nt])*"))(?: +#.*| *)$/;
 const plainStart = /^(?:[^-?:,[\]{}#&*!|>'"%@`]|[-?:][^ ])/;
 
+/** The value of a scalar without quotes; undefined to give up. */
+type ValueOf = (text: string) => ScalarNode['value'] | undefined;
+
 class Unusual extends Error {}
 
 class Reader {
   readonly #file: string;
   readonly #linesBefore: number;
   readonly #lines: readonly string[];
+  readonly #valueOf: ValueOf;
   #row = 0;
 
-  constructor(file: string, lines: readonly string[], linesBefore: number) {
+  constructor(file: string, lines: readonly string[], linesBefore: number, valueOf: ValueOf) {
+    this.#valueOf = valueOf;
     this.#file = file;
     this.#lines = lines;
     this.#linesBefore = linesBefore;
@@ -119,8 +124,9 @@ class Reader {
     }
     const comment = written.indexOf(' #');
     const text = comment < 0 ? written : written.slice(0, comment).trimEnd();
-    if (text.includes(': ') || text.endsWith(':')) throw new Unusual();
-    return { kind: 'scalar', value: plainValue(text), text, at };
+    const value = this.#valueOf(text);
+    if (value === undefined || text.includes(': ') || text.endsWith(':')) throw new Unusual();
+    return { kind: 'scalar', value, text, at };
   }
 
   #literal(outer: number, header: string): string {
@@ -172,11 +178,12 @@ export function readPlainYaml(
   file: string,
   text: string,
   linesBefore: number,
+  valueOf: ValueOf = plainValue,
 ): readonly MapNode[] | undefined {
   const lines = text.split('\n');
   if (lines.length > linesMax || special.test(text)) return undefined;
   try {
-    return new Reader(file, lines, linesBefore).document();
+    return new Reader(file, lines, linesBefore, valueOf).document();
   } catch (error) {
     if (error instanceof Unusual) return undefined;
     throw error;
