@@ -71,7 +71,9 @@ export async function pullSource(
 ): Promise<PulledChart> {
   // Loaded only here, to keep the start short for local charts.
   const { pullChart } = await import('./chart-registry-io.ts');
-  const { downloadChart, knownRepositories, pullFromRepository } = await import('./chart-repository-io.ts');
+  const { downloadChart, knownRepositories, pullFromRepository } = await import(
+    './chart-repository-io.ts'
+  );
   const access = await registryAccess(cli, flags);
   // The login is for the chart that the user has named.
   const login = isDependency ? undefined : await loginOf(cli, flags);

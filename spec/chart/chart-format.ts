@@ -32,7 +32,9 @@ const templatesOf = ({ files, charts }: ChartTree): readonly Text[] => [
 /** From the text of the templates. It is rarely wrong, and `renderedFormat` corrects it then. */
 export function likelyFormat(chart: ChartTree): ChartFormat {
   const templates = templatesOf(chart);
-  return !templates.some(hasServices) && templates.some(hasObjects) ? 'kubernetes' : 'compose';
+  // A template of a manifest can define the text of a file that has this key.
+  const isCompose = templates.some((one) => hasServices(one) && !/^kind:/m.test(one.text));
+  return !isCompose && templates.some(hasObjects) ? 'kubernetes' : 'compose';
 }
 
 const composeKey = /^x-|\b(?:services|include|volumes|networks|secrets|configs)["']? *:/m;
@@ -40,7 +42,7 @@ const composeKey = /^x-|\b(?:services|include|volumes|networks|secrets|configs)[
 /** Undefined if the files are neither. */
 export function renderedFormat(files: readonly Text[]): ChartFormat | undefined {
   const isManifest = (file: Text): boolean =>
-    hasObjects(file) && /^(?:\s*\{|"?kind"?:)/m.test(file.text);
+    hasObjects(file) && /^(?: *\{|"?kind"?:)/m.test(file.text);
   if (!files.some(hasServices) && files.some(isManifest)) return 'kubernetes';
   return files.some((one) => isYaml(one) && composeKey.test(one.text)) ? 'compose' : undefined;
 }

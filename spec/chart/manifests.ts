@@ -2,6 +2,7 @@
 import { readChartYaml } from './chart.ts';
 import type { RenderedFile } from './render-chart.ts';
 import { isValues, valueAt } from './values.ts';
+import type { Values } from './values.ts';
 
 export interface Manifest extends RenderedFile {
   /** The events of `helm.sh/hook`; none for an ordinary object. */
@@ -22,13 +23,21 @@ const rankOf = (kind: string): number =>
 
 const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 
+function objectIn(path: string, text: string, linesBefore: number): Values {
+  try {
+    return readChartYaml(path, text, { mayRepeatKeys: true });
+  } catch {
+    // Fails again, with the right line number.
+    return readChartYaml(path, '\n'.repeat(linesBefore) + text, { mayRepeatKeys: true });
+  }
+}
+
 /** Hooks come last. INVALID_ARGUMENT for a document that is not YAML. */
 export function manifestsOf(documents: readonly RenderedFile[]): readonly Manifest[] {
   const all = documents.flatMap(({ path, text: whole }) => {
     let lines = 0;
     return whole.split(/^---/m).flatMap((part) => {
-      // The empty lines keep the line numbers in errors right.
-      const object = readChartYaml(path, '\n'.repeat(lines) + part, { mayRepeatKeys: true });
+      const object = objectIn(path, part, lines);
       lines += part.split('\n').length - 1;
       const annotations = valueAt(object, 'metadata.annotations');
       const hook = isValues(annotations) ? annotations['helm.sh/hook'] : undefined;

@@ -230,8 +230,12 @@ export class Parser {
     const { variables, isAssignment } = this.#declaration(where);
     const commands: TemplateCommand[] = [];
     do commands.push(this.#command(where, commands.length > 0));
-    // As in Go, a pipe at the end is allowed.
-    while (this.#isMark('|') && this.#next() && this.#peek().kind !== 'close');
+    while (
+      // As in Go, a pipe at the end is allowed.
+      this.#isMark('|') &&
+      this.#next() &&
+      this.#peek().kind !== 'close'
+    );
     if (isAssignment) {
       for (const name of variables) this.#checkVariable(name, first);
     } else this.#variables.push(...variables);

@@ -28,11 +28,14 @@ const authorities: Readonly<Record<string, string>> = {
 for (const [kind, call] of Object.entries(authorities))
   test(`OpenSSL accepts a certificate from an authority: ${kind}`, (t) => {
     const { top } = chartFolder(t, 'given', {});
-    const request = 'req -x509 -newkey ed25519 -nodes -subj /O=Shop/CN=own -addext keyUsage=keyCertSign -keyout Key -out Cert';
+    const request =
+      'req -x509 -newkey ed25519 -nodes -subj /O=Shop/CN=own -addext keyUsage=keyCertSign -keyout Key -out Cert';
     execFileSync('openssl', request.split(' '), { cwd: top, stdio: 'ignore' });
     const [Cert, Key] = ['Cert', 'Key'].map((name) => readFileSync(join(top, name), 'utf8'));
     const sign =
-      kind === 'rsa' ? `genSignedCert ${names} $ca` : `genSignedCertWithKey ${names} $ca (genPrivateKey "ecdsa")`;
+      kind === 'rsa'
+        ? `genSignedCert ${names} $ca`
+        : `genSignedCertWithKey ${names} $ca (genPrivateKey "ecdsa")`;
     const output = render(`{{$ca := ${call}}}{{list $ca (${sign}) | toJson}}`, { Cert, Key });
     const [ca, own] = JSON.parse(output) as [Pair, Pair];
     const { chart: cwd } = chartFolder(t, 'made', { ca: ca.Cert, own: own.Cert });
@@ -48,7 +51,9 @@ for (const [kind, call] of Object.entries(authorities))
   });
 
 test('a certificate can sign itself, without further names', (t) => {
-  const { Cert, Key } = JSON.parse(render('{{genSelfSignedCert "wéb" nil nil 1 | toJson}}')) as Pair;
+  const { Cert, Key } = JSON.parse(
+    render('{{genSelfSignedCert "wéb" nil nil 1 | toJson}}'),
+  ) as Pair;
   const read = new X509Certificate(Cert);
   t.true(read.verify(read.publicKey));
   t.deepEqual([read.subject, read.issuer], ['CN=wéb', 'CN=wéb']);
@@ -56,7 +61,9 @@ test('a certificate can sign itself, without further names', (t) => {
 });
 
 test("Apache's htpasswd accepts the right password only", (t) => {
-  const { chart: cwd } = chartFolder(t, 'users', { users: render('{{htpasswd "ann" "pässword"}}') });
+  const { chart: cwd } = chartFolder(t, 'users', {
+    users: render('{{htpasswd "ann" "pässword"}}'),
+  });
   const check = (input: string): number | null =>
     spawnSync('htpasswd', ['-vi', 'users', 'ann'], { cwd, input }).status;
   t.deepEqual([check('pässword'), check('password')], [0, 3]);

@@ -12,7 +12,9 @@ const lengthMax = 4 << 20;
 function scalarOf(text: string): ScalarNode['value'] | undefined {
   if (words.test.test(text)) return words.resolve(text);
   const value = plainValue(text);
-  return typeof value !== 'number' || /^-?(?:0|[1-9]\d*)(?:\.\d+)?$|^0[0-7]+$/.test(text) ? value : undefined;
+  return typeof value !== 'number' || /^-?(?:0|[1-9]\d*)(?:\.\d+)?$|^0[0-7]+$/.test(text)
+    ? value
+    : undefined;
 }
 
 /** The library would turn such a key into another text. */

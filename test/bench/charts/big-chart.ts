@@ -19,7 +19,11 @@ app.kubernetes.io/managed-by: {{ .root.Release.Service }}
 {{- end }}
 `;
 
-const head = (part: string, apiVersion: string, kind: string): string => `{{- $values := .Values.${part} }}
+const head = (
+  part: string,
+  apiVersion: string,
+  kind: string,
+): string => `{{- $values := .Values.${part} }}
 {{- $context := dict "root" . "part" "${part}" }}
 apiVersion: ${apiVersion}
 kind: ${kind}
@@ -138,7 +142,10 @@ export const bigChart: Readonly<Record<string, string>> = {
   'templates/_helpers.tpl': helpers,
   ...Object.fromEntries(
     parts.flatMap((part) =>
-      Object.entries(templatesOf(part)).map(([name, text]) => [`templates/${part}/${name}.yaml`, text]),
+      Object.entries(templatesOf(part)).map(([name, text]) => [
+        `templates/${part}/${name}.yaml`,
+        text,
+      ]),
     ),
   ),
 };
