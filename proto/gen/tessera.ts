@@ -27511,6 +27511,7 @@ export interface Task {
   readonly stopReason: string;
   readonly isLost: boolean;
   readonly volumes: readonly TaskVolume[];
+  readonly usesNames: boolean;
 }
 const sharedTaskSpec = new SharedValues<TaskSpec>();
 export const Task: MessageCodec<Task> = {
@@ -27541,9 +27542,10 @@ export const Task: MessageCodec<Task> = {
     { name: 'stopReason', number: 60, type: 'string', shape: 'one' },
     { name: 'isLost', number: 61, type: 'bool', shape: 'one' },
     { name: 'volumes', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskVolume as MessageCodec<never> },
+    { name: 'usesNames', number: 330, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], ...init };
+    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], usesNames: false, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -27576,6 +27578,7 @@ export const Task: MessageCodec<Task> = {
     if (m.stopReason !== '') w.uint32(482).string(m.stopReason);
     if (m.isLost !== false) w.uint32(488).bool(m.isLost);
     for (const v of m.volumes) TaskVolume.write(v, w.uint32(722).fork()).ldelim();
+    if (m.usesNames !== false) w.uint32(2640).bool(m.usesNames);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27662,6 +27665,9 @@ export const Task: MessageCodec<Task> = {
           break;
         case 90:
           m.volumes.push(TaskVolume.read(r, r.uint32() + r.pos));
+          break;
+        case 330:
+          m.usesNames = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
