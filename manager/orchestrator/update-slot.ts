@@ -1,7 +1,7 @@
 /** The progress of one slot in a rolling update. */
 import type { Ms } from '#lib';
 import { RestartCondition, TaskState, fullDelayMs } from '#proto';
-import type { Service, Task, UpdateConfig } from '#proto';
+import type { ContainerSpec, Service, Task, UpdateConfig } from '#proto';
 import { never } from './plan.ts';
 import type { PlanContext } from './plan.ts';
 import { ranSinceMs } from './restart.ts';
@@ -73,9 +73,16 @@ export function lateAtMs(
   }
   const timeoutMs = config.startTimeoutMs || startTimeoutMs;
   if (stateOf(task) < TaskState.STARTING) return since + Math.max(timeoutMs, prepareTimeoutMs);
-  const periods = (task.spec?.containers ?? []).map(({ health }) => health?.startPeriodMs ?? 0);
+  const periods = (task.spec?.containers ?? []).map(allowedStartMs);
   return Math.max(since, changedAtMs(task)) + timeoutMs + Math.max(0, ...periods);
 }
+
+/** How long its own checks let a container take to start. */
+const allowedStartMs = ({ health, startup, readiness }: ContainerSpec): Ms =>
+  (health?.startPeriodMs ?? 0) +
+  (startup?.initialDelayMs ?? 0) +
+  (startup?.retries ?? 0) * (startup?.intervalMs ?? 0) +
+  (readiness?.initialDelayMs ?? 0);
 
 /** When a paused update was resumed; failures of tasks created before then do not count. */
 function resumedAtMsOf({ updateStatus, specVersion }: Service): Ms {

@@ -233,7 +233,9 @@ for (const [name, order] of Object.entries(UpdateOrder)) {
       world.agents.fate = hanging;
       const containers = taskOf('hangs').containers.map((one) => ({
         ...one,
-        health: HealthCheck.create({ startPeriodMs: 30_000 }),
+        health: HealthCheck.create({ startPeriodMs: 10_000 }),
+        startup: HealthCheck.create({ initialDelayMs: 2_000, retries: 3, intervalMs: 4_000 }),
+        readiness: HealthCheck.create({ initialDelayMs: 6_000 }),
       }));
       const sinceMs = world.clock.now();
       await change(world, { task: TaskSpec.create({ containers }) });
