@@ -47,7 +47,7 @@ const claim: SupportTable = {
 };
 
 const neverDeleted = ignored(
-  "volumes are deleted only by 'tsctl volume rm' and with --volumes",
+  "volumes stay until you delete them, as with 'tsctl volume rm'",
   'Retain',
 );
 const fixedRate = ignored(
