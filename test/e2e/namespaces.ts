@@ -4,6 +4,7 @@ import { ociArchive } from '../../scripts/image-archive.ts';
 import { debianImage } from '#test/_support/debian-image';
 import { registerLabCleanup, Lab } from '#test/_support/lab';
 import type { RuntimeTask } from '#test/_support/lab';
+import { object, service, workload, yamlOf } from '#test/_support/manifests';
 import { poll } from '#test/_support/poll';
 
 let lab: Lab;
@@ -132,4 +133,27 @@ test.serial("nginx finds the name server and the services by Kubernetes' names",
   const [guest] = (await lab.awaitRunning('guest', 1)) as [RuntimeTask];
   await answers(guest, 'proxy/fixed', /^other$/);
   t.is(await get(guest, 'proxy/late'), 'other');
+});
+
+test.serial('a NetworkPolicy admits only its sources, until it is removed', async (t) => {
+  const command = ['sh', '-c', 'echo up > /tmp/index.html; exec httpd -f -p 8080 -h /tmp'];
+  const ports = [{ name: 'http', containerPort: 8080 }];
+  const containers = [{ name: 'main', image: 'busybox:latest', command, ports }];
+  const pod = { containers, terminationGracePeriodSeconds: 1 };
+  const open = ['db', 'app', 'stranger'].flatMap((name) => [
+    workload(name, { pod }),
+    service(name),
+  ]);
+  const selector = (app: string) => ({ podSelector: { matchLabels: { app } } });
+  const spec = { ...selector('db'), ingress: [{ from: [selector('app')] }] };
+  const apply = (objects: readonly object[]) =>
+    lab.tsctl(['apply', '--prune', '-n', 'shop', '-f', '-'], { input: yamlOf(objects) });
+  await apply([...open, object('NetworkPolicy', 'db', { spec })]);
+  const [app] = (await lab.awaitRunning('shop_app', 1)) as [RuntimeTask];
+  const [stranger] = (await lab.awaitRunning('shop_stranger', 1)) as [RuntimeTask];
+  await answers(app, 'db', /^up$/);
+  await answers(stranger, 'app', /^up$/);
+  t.regex(await get(stranger, 'db'), /No route to host/);
+  await apply(open);
+  await answers(stranger, 'db', /^up$/);
 });
