@@ -98,7 +98,9 @@ export function convertPod(scope: PodScope): ConvertedPod {
   // The first container's resources are the task's, which the others would inherit.
   const none = first.resources && ResourceRequirements.create();
   const others = rest.map((one) => ({ ...one, resources: one.resources ?? none }));
-  const metadata = [labels, annotations].map((pairs) => Object.entries(pairs).sort());
+  const metadata = [labels, annotations].map((pairs) =>
+    Object.entries(pairs).sort(([a], [b]) => (a < b ? -1 : 1)),
+  );
   const digest = { [metadataLabel]: digestOf(JSON.stringify(metadata)) };
   const task = TaskSpec.create({
     containers: [
