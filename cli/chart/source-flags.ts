@@ -95,7 +95,7 @@ export async function pullSource(
   if (!isInRepository(reference))
     throw new ClusterError(
       'INVALID_ARGUMENT',
-      `${reference}: a chart must be a directory, an archive, oci://REGISTRY/PATH/NAME, or a name with --repo URL`,
+      `${reference}: a chart to download must be oci://REGISTRY/PATH/NAME, the URL of an archive, or a name with --repo URL`,
     );
   const [alias = '', name = ''] = reference.split('/');
   const known = (await knownRepositories(cli.env)).find((one) => one.name === alias);

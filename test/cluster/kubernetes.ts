@@ -90,7 +90,7 @@ function filesOf(t: ExecutionContext, files: Record<string, string>): (name: str
   return (name) => join(chart, name);
 }
 
-test('a second file adds to the first, until --prune', async (t) => {
+test('long: a second file adds to the first, until --prune', async (t) => {
   const at = filesOf(t, {
     'all/web.yaml':
       deployment('web', fromSecret('key')) + object('Secret', 'key', 'stringData: {password: one}'),
@@ -108,7 +108,7 @@ test('a second file adds to the first, until --prune', async (t) => {
   t.deepEqual(await specsOf('shop'), {});
   t.like(await apply('all/web.yaml', '-d'), { code: 0, stderr: '' });
   await lab.tsctl(['service', 'scale', '-d', 'shop_web=2']);
-  await lab.tsctl(['secret', 'rotate', '-d', 'shop_key.password', at('two')]);
+  await lab.tsctl(['secret', 'rotate', 'shop_key.password', at('two')]);
   t.like(await apply('all/service.yaml', '-d'), { code: 0, stderr: '' });
   t.like(await apply('cache.yaml', '-d'), { code: 0, stderr: '' });
   t.like(await specsOf('shop'), {
@@ -238,7 +238,7 @@ test('generated passwords survive an upgrade, a failed lookup and a new installa
   );
 });
 
-test('hooks run by weight around the services, and a failed one stops the upgrade', async (t) => {
+test('long: hooks run by weight around the services, and a failed one stops the upgrade', async (t) => {
   const { chart } = chartFolder(t, 'site', {
     'templates/site.yaml': deployment('site').replace('site:1', 'site{{ .Values.version }}:1'),
     'templates/hooks.yaml':
