@@ -17,7 +17,7 @@ import { servicesMounting } from '../volumes/service-volumes.ts';
 import { servicesOfStack, startRemoval } from './apply-stack.ts';
 import { leftServices, stackRevisions } from './stack-revisions.ts';
 import { policies, policyLabel } from '#spec/namespace';
-import { isKept, networksOfNamespaces } from './namespaces.ts';
+import { isHandMadeNamespace, isKept, networksOfNamespaces } from './namespaces.ts';
 import { servicesWithRouteSecret } from '../ingress/routes.ts';
 
 /** Maximum objects changed in one transaction, */
@@ -77,7 +77,6 @@ export const hasFailures = (tx: ReadTransaction, { id, revision }: Stack): boole
  * networks, secrets and configs that only failed deployments had. An undone deployment lists what it had added.
  */
 function wantedOf(tx: ReadTransaction, stack: Stack): Wanted {
-  const isAll = stack.status?.state === StackState.REMOVING || stack.deployment?.isPruning === true;
   const isWhole = isUnwantedWhole(stack);
   const revisions = stackRevisions(tx, stack.id);
   const specs = revisions.map((one) => [one, StackSpec.decode(one.spec)] as const);
@@ -85,6 +84,12 @@ function wantedOf(tx: ReadTransaction, stack: Stack): Wanted {
     namesIn(specs.flatMap(([one, spec]) => (isMeant(one) ? [spec] : [])));
   const present = revisions.find(({ number }) => number === stack.revision);
   const restored = present?.restoredRevision ?? 0;
+  // Every deployment of manifests prunes, so it spares what was put into the stack by hand.
+  const hasManifests = specs.some(([one, spec]) => one === present && spec.namespace !== '');
+  const deployed = hasManifests ? namesOf(() => true) : undefined;
+  const isPruned = (type: Type, name: string): boolean =>
+    stack.status?.state === StackState.REMOVING ||
+    (stack.deployment?.isPruning === true && deployed?.get(type)?.has(name) !== false);
   const wanted = namesOf((one) => !isWhole && one === present);
   const added = namesOf(({ number }) => isWhole || (restored > 0 && number > restored));
   const left = isWhole || restored === 0 ? undefined : leftServices(tx, stack, restored);
@@ -104,7 +109,8 @@ function wantedOf(tx: ReadTransaction, stack: Stack): Wanted {
     };
   return {
     isUnwanted: (type, name) =>
-      wanted.get(type)?.has(name) !== true && (isAll || isAdded(type, name) || isLeft(type, name)),
+      wanted.get(type)?.has(name) !== true &&
+      (isPruned(type, name) || isAdded(type, name) || isLeft(type, name)),
   };
 }
 
@@ -281,7 +287,9 @@ function removeObjects(
   const shared = isUnwantedWhole(stack) ? networksOfNamespaces(tx, stack) : [];
   for (const network of tx.list('network')) {
     const isOwn =
-      isOfStack(network, name) && wanted.isUnwanted('networks', network.spec?.name ?? '');
+      isOfStack(network, name) &&
+      !isHandMadeNamespace(network) &&
+      wanted.isUnwanted('networks', network.spec?.name ?? '');
     if (!isOwn && !shared.includes(network.id)) continue;
     const user = userOf(tx, name, 'network', network.id);
     if (user === 'own') isDone = false;

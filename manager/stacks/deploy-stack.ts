@@ -30,7 +30,7 @@ import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { recordBaseline } from './baseline.ts';
 import { leftByRollback } from './clean-stack.ts';
-import { isKept } from './namespaces.ts';
+import { prunableIn } from './namespaces.ts';
 import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
 import { serviceDigests } from './stack-images.ts';
 import { addRevision, findStackRevision, isSameContent } from './stack-revisions.ts';
@@ -182,8 +182,9 @@ export function deployStack(
   const services = servicesOfStack(tx, spec.name);
   const base = deployment.isPartial === true ? baseRevision(tx, known) : undefined;
   const names = new Set(mergedSpec(base, spec).services.map(({ name }) => name.toLowerCase()));
+  const isPrunable = prunableIn(tx, spec);
   const left = services.filter(
-    (one) => !one.isRemoving && !isKept(one) && !names.has((one.spec?.name ?? '').toLowerCase()),
+    (one) => !one.isRemoving && isPrunable(one) && !names.has((one.spec?.name ?? '').toLowerCase()),
   );
   const isLeft = known === undefined ? (): boolean => false : leftByRollback(tx, known);
   const removed = new Set([

@@ -8,7 +8,7 @@ import {
   StackSpec,
   hiddenName,
 } from '#proto';
-import type { SecretSpec, ServiceSpec, Stack } from '#proto';
+import type { Network, SecretSpec, Service, ServiceSpec, Stack } from '#proto';
 import { stackLabel } from '#scheduler';
 import {
   appliedLabel,
@@ -90,6 +90,21 @@ export function requireOwnNames(
       `namespace ${namespace} already has a Service ${taken}, of service ${tx.get('service', id)?.spec?.name ?? hiddenName}: rename one of them, or choose another --namespace`,
     );
   }
+}
+
+export const isHandMadeNamespace = ({ spec }: Network): boolean =>
+  spec !== undefined &&
+  spec.name === namespaceNetwork(spec.namespace) &&
+  !(namespaceLabel in spec.labels);
+
+/** Whether pruning may remove a service. With manifests, that takes one that a revision has had. */
+export function prunableIn(tx: ReadTransaction, spec: StackSpec): (service: Service) => boolean {
+  if (spec.namespace === '') return (service) => !isKept(service);
+  const revisions = stackRevisions(tx, tx.byName('stack', spec.name)?.id ?? '');
+  const deployed = new Set(
+    revisions.flatMap((one) => StackSpec.decode(one.spec).services.map(({ name }) => name)),
+  );
+  return (service) => !isKept(service) && deployed.has(service.spec?.name ?? '');
 }
 
 /** The ids of the networks that were created for the namespaces of the stack's revisions. */

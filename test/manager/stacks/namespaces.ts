@@ -1,6 +1,7 @@
 /** Stacks from Kubernetes manifests: their shared network, what outlives them, and who may read their secrets. */
 import test from 'ava';
 import {
+  CreateServiceRequest,
   DnsName,
   EndpointSpec,
   NetworkSpec,
@@ -94,6 +95,38 @@ test('a network that was made by hand is used and stays, but only if it is the n
     /is not that of namespace test/,
   );
   t.regex(await refusal(world.deploy([], { namespace: 'a_b' })), /invalid namespace/);
+});
+
+test('what was put into the stack by hand outlives deployments, and its network the stack', async (t) => {
+  const world = await StackWorld.make(1);
+  const labels = labelsOf('prod');
+  const deploy = (name: string) =>
+    world.deploy([pod(name)], { ...prod, name: 'prod' }, { isPruning: true });
+  await world.ask('createNetwork', {
+    spec: NetworkSpec.create({ name: 'prod_namespace', ...prod, labels }),
+  });
+  await world.ask('createSecret', {
+    spec: SecretSpec.create({ name: 'prod_db.key', labels }),
+    data: Buffer.from('x'),
+  });
+  await world.deploy([pod('prod_old')], { ...prod, name: 'prod' });
+  const spec = pod('prod_tool', { spec: { labels } });
+  await world.ask('createService', CreateServiceRequest.create({ spec, isImageUnresolved: true }));
+  const { changes } = await deploy('prod_web');
+  t.deepEqual(
+    changes.map(({ name }) => name),
+    ['prod_web', 'prod_old'],
+  );
+  const isClean = (): boolean =>
+    !world.named('prod_old') &&
+    world.store.view((tx) => tx.byName('stack', 'prod')?.deployment?.isCleaning === false);
+  await world.clock.until(isClean, 600_000, 'pruned');
+  t.deepEqual(
+    [namesIn(world, 'service'), namesIn(world, 'secret')],
+    [['prod_tool', 'prod_web'], ['prod_db.key']],
+  );
+  await remove(world, 'prod');
+  t.deepEqual([namesIn(world, 'network'), namesIn(world, 'secret')], [['prod_namespace'], []]);
 });
 
 test('two stacks of a namespace cannot have a Service of the same name', async (t) => {
