@@ -22,10 +22,12 @@ const hasObjects = (file: Text): boolean =>
   /(?:^|[{,]) *"?apiVersion"?:/m.test(file.text) &&
   /(?:^|[{,]) *"?kind"?:/m.test(file.text);
 
+const decoder = new TextDecoder();
+
 const templatesOf = ({ files, charts }: ChartTree): readonly Text[] => [
   ...[...files]
     .filter(([path]) => path.startsWith('templates/'))
-    .map(([path, bytes]) => ({ path, text: new TextDecoder().decode(bytes) })),
+    .map(([path, bytes]) => ({ path, text: decoder.decode(bytes) })),
   ...charts.flatMap(templatesOf),
 ];
 

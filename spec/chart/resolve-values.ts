@@ -150,7 +150,7 @@ function newNulls(given: Values, defaults: unknown): Values {
   const entries = Object.entries(given).flatMap(([key, value]): [string, unknown][] => {
     const old = isValues(defaults) ? valueOf(defaults, key) : undefined;
     if (isValues(value)) return [[key, newNulls(value, old)]];
-    return value === null && old === undefined ? [[key, null]] : [];
+    return value === null && (old ?? null) === null ? [[key, null]] : [];
   });
   return Object.fromEntries(entries);
 }
@@ -169,11 +169,11 @@ export function resolveValues(
   const resolved = resolveChart(chart, given, format, chart.metadata.name);
   if (format === 'compose') return resolved;
   // As in Helm: null defaults are absent, the user's other nulls stay, and `global` exists only if someone sets it.
-  const defaults = mergeValues({}, withDefaults(usedCharts(chart), chart.defaults));
+  const defaults = withDefaults(usedCharts(chart), chart.defaults);
   const { global, ...others } = overlay(
     newNulls(given, defaults),
     mergeValues({}, resolved.values),
   );
-  const hasGlobal = (given['global'] ?? defaults['global']) !== undefined;
+  const hasGlobal = (given['global'] ?? defaults['global'] ?? null) !== null;
   return withValues(resolved, hasGlobal ? { ...others, global } : others);
 }

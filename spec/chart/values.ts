@@ -12,8 +12,9 @@ const depthMax = 100;
 export function mergeValues(base: Values, over: Values, depth = 0): Values {
   if (depth > depthMax) throw new RangeError(`values nested deeper than ${depthMax}`);
   const merged: Record<string, unknown> = {};
-  for (const [key, value] of Object.entries(base)) put(merged, key, value);
-  for (const [key, value] of Object.entries(over)) {
+  for (const key of Object.keys(base)) put(merged, key, base[key]);
+  for (const key of Object.keys(over)) {
+    const value = over[key];
     const old = Object.hasOwn(merged, key) ? merged[key] : undefined;
     if (value === null) delete merged[key];
     else if (isValues(value))
@@ -26,8 +27,9 @@ export function mergeValues(base: Values, over: Values, depth = 0): Values {
 /** Like `mergeValues`, but keeps nulls, so that they remove keys when the result is merged later. */
 export function overlay(base: Values, over: Values): Values {
   const merged: Record<string, unknown> = {};
-  for (const [key, value] of Object.entries(base)) put(merged, key, value);
-  for (const [key, value] of Object.entries(over)) {
+  for (const key of Object.keys(base)) put(merged, key, base[key]);
+  for (const key of Object.keys(over)) {
+    const value = over[key];
     const old = Object.hasOwn(merged, key) ? merged[key] : undefined;
     put(merged, key, isValues(value) && isValues(old) ? overlay(old, value) : value);
   }

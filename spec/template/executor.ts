@@ -95,13 +95,17 @@ export class Executor {
 
   #execute(name: string, { source, nodes }: Definition, data: unknown): void {
     const { usage } = this.#program;
-    const outer = [this.#variables, this.#source, this.#name] as const;
+    const outer = { variables: this.#variables, source: this.#source, name: this.#name };
     const dot = data ?? absent;
-    [this.#variables, this.#source, this.#name] = [[{ name: '$', value: dot }], source, name];
+    this.#variables = [{ name: '$', value: dot }];
+    this.#source = source;
+    this.#name = name;
     usage.calls++;
     this.#list(nodes, dot);
     usage.calls--;
-    [this.#variables, this.#source, this.#name] = outer;
+    this.#variables = outer.variables;
+    this.#source = outer.source;
+    this.#name = outer.name;
   }
 
   #error(at: { offset: number; written: string }, message: string, cause?: unknown): Error {
@@ -239,7 +243,8 @@ export class Executor {
   }
 
   #command(command: TemplateCommand, dot: unknown, piped: readonly unknown[]): unknown {
-    const [head, ...args] = command.terms;
+    const head = command.terms[0];
+    const args = command.terms.slice(1);
     if (head === undefined) throw this.#error(command, 'a value is missing');
     if (head.kind === 'function') return this.#function(head.name, command, args, dot, piped);
     if (head.kind === 'nil') throw this.#error(head, 'nil is not a command');
@@ -278,8 +283,9 @@ export class Executor {
   ): unknown {
     let value = this.#term(term.of, dot);
     if (value === absent && !this.#program.isStrict) return absent;
-    for (const [at, name] of term.names.entries()) {
-      const isLast = at === term.names.length - 1;
+    let left = term.names.length;
+    for (const name of term.names) {
+      const isLast = --left === 0;
       const method = methodOf(value, name);
       if (method !== undefined) {
         const args = isLast ? [...terms.map((one) => this.#term(one, dot)), ...piped] : [];
@@ -329,7 +335,7 @@ export class Executor {
       args.push(value);
       if (decides?.(value) === true) return call(...args);
     }
-    return this.#invoke(name, call, [...args, ...piped], at);
+    return this.#invoke(name, call, args.concat(piped), at);
   }
 
   #invoke(

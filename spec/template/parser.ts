@@ -309,24 +309,25 @@ export class Parser {
 
   #term(): Term {
     const token = this.#next();
-    const place = { offset: token.offset, written: token.text };
+    const { offset, text: written } = token;
     switch (token.kind) {
       case 'dot':
-        return { kind: 'dot', ...place };
+        return { kind: 'dot', offset, written };
       case 'field':
         return {
           kind: 'fields',
-          of: { kind: 'dot', ...place },
+          of: { kind: 'dot', offset, written },
           names: [token.text.slice(1)],
-          ...place,
+          offset,
+          written,
         };
       case 'variable':
         this.#checkVariable(token.text, token);
-        return { kind: 'variable', name: token.text, ...place };
+        return { kind: 'variable', name: token.text, offset, written };
       case 'string':
       case 'character':
       case 'number':
-        return { kind: 'constant', value: this.#constant(token), ...place };
+        return { kind: 'constant', value: this.#constant(token), offset, written };
       case 'word':
         return this.#word(token);
       default:
@@ -355,14 +356,14 @@ export class Parser {
 
   #word(token: Token): Term {
     const { text: name, offset } = token;
-    const place = { offset, written: name };
-    if (name === 'nil') return { kind: 'nil', ...place };
+    const written = name;
+    if (name === 'nil') return { kind: 'nil', offset, written };
     if (name === 'true' || name === 'false')
-      return { kind: 'constant', value: name === 'true', ...place };
+      return { kind: 'constant', value: name === 'true', offset, written };
     if (keywords.has(name)) throw this.#unexpected(token, ' in operand');
     if (!this.#hasFunction(name))
       throw this.#error(token, `function ${JSON.stringify(name)} not defined`);
-    return { kind: 'function', name, ...place };
+    return { kind: 'function', name, offset, written };
   }
 
   #group(open: Token): Term {

@@ -26,21 +26,20 @@ const isBlank = (nodes: readonly TemplateNode[]): boolean =>
 export class TemplateSet {
   readonly #options: TemplateSetOptions;
   readonly #functions: TemplateFunctions;
+  readonly #limits: TemplateLimits;
   #definitions = new Map<string, Definition>();
   #usage: Usage = { steps: 0, calls: 0 };
 
   constructor(options: TemplateSetOptions) {
     this.#options = options;
+    this.#limits = { ...defaultLimits, ...options.limits };
     this.#functions = { ...builtins, ...options.functions };
   }
 
   /** Adds a template and those that it defines; later ones replace earlier ones. INVALID_ARGUMENT if it has errors. */
   add(name: string, text: string): void {
     const source = { name, text };
-    const templateLengthMax = Math.max(
-      defaultLimits.lengthMax,
-      this.#options.limits?.lengthMax ?? 0,
-    );
+    const templateLengthMax = Math.max(defaultLimits.lengthMax, this.#limits.lengthMax);
     if (text.length > templateLengthMax)
       throw templateError(source, 0, `longer than ${templateLengthMax} characters`);
     const parser = new Parser(source, (one) => Object.hasOwn(this.#functions, one));
@@ -65,11 +64,11 @@ export class TemplateSet {
       throw new ClusterError('INVALID_ARGUMENT', `template "${name}" not defined`);
     if (this.#usage.calls > includesMax)
       throw new ClusterError('INVALID_ARGUMENT', `templates nested deeper than ${includesMax}`);
-    const { limits, isStrict = false, noValue = '<no value>' } = this.#options;
+    const { isStrict = false, noValue = '<no value>' } = this.#options;
     const executor = new Executor({
       functions: this.#functions,
       definitions: this.#definitions,
-      limits: { ...defaultLimits, ...limits },
+      limits: this.#limits,
       isStrict,
       noValue,
       usage: this.#usage,

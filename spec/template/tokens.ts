@@ -25,19 +25,18 @@ export interface Token {
   readonly isSpaced: boolean;
 }
 
-/** In order of precedence. */
-const patterns: readonly (readonly [TokenKind, RegExp])[] = [
-  ['string', /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|`[^`]*`/y],
-  ['character', /'[^'\\\n]*(?:\\.[^'\\\n]*)*'/y],
-  ['number', /[+-]?\.?\d(?:[eEpP][+-]\d|[\w.])*/y],
-  ['field', /\.[\p{L}_][\p{L}\p{Nd}_]*/uy],
-  ['dot', /\./y],
-  ['variable', /\$[\p{L}\p{Nd}_]*/uy],
-  ['word', /[\p{L}_][\p{L}\p{Nd}_]*/uy],
-  ['mark', /:=|[=|(),]/y],
+/** In order of precedence, and otherwise the most frequent first. */
+const patterns: readonly { readonly kind: TokenKind; readonly pattern: RegExp }[] = [
+  { kind: 'word', pattern: /[\p{L}_][\p{L}\p{Nd}_]*/uy },
+  { kind: 'field', pattern: /\.[\p{L}_][\p{L}\p{Nd}_]*/uy },
+  { kind: 'variable', pattern: /\$[\p{L}\p{Nd}_]*/uy },
+  { kind: 'string', pattern: /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|`[^`]*`/y },
+  { kind: 'mark', pattern: /:=|[=|(),]/y },
+  { kind: 'character', pattern: /'[^'\\\n]*(?:\\.[^'\\\n]*)*'/y },
+  { kind: 'number', pattern: /[+-]?\.?\d(?:[eEpP][+-]\d|[\w.])*/y },
+  { kind: 'dot', pattern: /\./y },
 ];
 
-const blanks = /[ \t\r\n]*/y;
 const comment = /\/\*[\s\S]*?\*\/([ \t\r\n]+-)?\}\}/y;
 
 function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray | null {
@@ -45,7 +44,13 @@ function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray
   return pattern.exec(text);
 }
 
-const trimStart = (text: string): string => text.replace(/^[ \t\r\n]+/, '');
+function blanksAt(text: string, offset: number): number {
+  let end = offset;
+  while (end < text.length && ' \t\r\n'.includes(text.charAt(end))) end++;
+  return end - offset;
+}
+
+const trimStart = (text: string): string => text.slice(blanksAt(text, 0));
 function trimEnd(text: string): string {
   let end = text.length;
   while (end > 0 && ' \t\r\n'.includes(text.charAt(end - 1))) end--;
@@ -85,7 +90,7 @@ function readAction(
   tokens: Token[],
 ): { readonly offset: number; readonly isTrimmed: boolean } {
   const { text } = source;
-  const first = start + (matchAt(blanks, text, start)?.[0].length ?? 0);
+  const first = start + blanksAt(text, start);
   if (text.startsWith('/*', first)) {
     const found = matchAt(comment, text, first);
     if (found !== null)
@@ -100,7 +105,7 @@ function readAction(
   tokens.push({ kind: 'open', text: '{{', offset: open, isSpaced: false });
   let offset = start;
   for (;;) {
-    const skipped = matchAt(blanks, text, offset)?.[0].length ?? 0;
+    const skipped = blanksAt(text, offset);
     offset += skipped;
     const isSpaced = skipped > 0;
     const isTrimmed = isSpaced && text.startsWith('-}}', offset);
@@ -116,10 +121,17 @@ function readAction(
 
 function readToken(source: Source, offset: number, isSpaced: boolean, open: number): Token {
   const { text } = source;
-  for (const [kind, pattern] of patterns) {
-    const found = matchAt(pattern, text, offset);
-    if (found !== null) return { kind, text: found[0], offset, isSpaced };
-  }
+  const found = patterns.find(({ pattern }) => {
+    pattern.lastIndex = offset;
+    return pattern.test(text);
+  });
+  if (found !== undefined)
+    return {
+      kind: found.kind,
+      text: text.slice(offset, found.pattern.lastIndex),
+      offset,
+      isSpaced,
+    };
   if (offset >= text.length) throw templateError(source, open, "unclosed action: '}}' is missing");
   const wrong = String.fromCodePoint(text.codePointAt(offset) ?? 0);
   if ('"`\''.includes(wrong)) throw templateError(source, offset, 'unterminated quoted string');

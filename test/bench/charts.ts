@@ -8,13 +8,14 @@ import { bigChart } from './charts/big-chart.ts';
 import type { Row } from './row.ts';
 import { row } from './services/measure.ts';
 
-const tsctl = join(import.meta.dirname, '../../bin/tsctl');
+/** The bundle, which the package starts. `bin/tsctl` would first search the sources for newer files. */
+const tsctl = join(import.meta.dirname, '../../build/tsctl/main.js');
 const rounds = 15;
 
 /** Of the whole process. Throws if it fails. */
-function seconds(program: string, args: readonly string[]): number {
+function seconds(program: string, args: readonly string[], env = {}): number {
   const startedMs = performance.now();
-  execFileSync(program, args);
+  execFileSync(program, args, { env: { ...process.env, ...env } });
   return (performance.now() - startedMs) / 1_000;
 }
 
@@ -29,7 +30,9 @@ export function bench(): Promise<readonly Row[]> {
     const helm = helmProgram();
     // The first round fills the caches of the disk and of Node's compiler.
     const runs = Array.from({ length: 1 + rounds }, () => ({
-      ours: seconds(tsctl, ['chart', 'lint', chart]),
+      ours: seconds(process.execPath, [tsctl, 'chart', 'lint', chart], {
+        NODE_COMPILE_CACHE: join(top, 'cache'),
+      }),
       peer: seconds(helm, ['template', chart]),
     })).slice(1);
     const [ours, peer] = [runs.map((one) => one.ours), runs.map((one) => one.peer)];
