@@ -1,7 +1,7 @@
 /** Reads a chart folder, skipping the files that its .helmignore matches. */
 import { lstatSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
-import { join, resolve, sep } from 'node:path';
+import { resolve, sep } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
 import { globExpression } from '#spec/chart/chart-functions-io';
 import { textOfFile } from '#spec/chart/chart';
@@ -29,7 +29,7 @@ interface IgnoreRule {
  * `templates`, such as editor swap files, are always ignored.
  */
 export function ignoreRules(text: string): IsIgnored {
-  const rules = `templates/.?*\n${text}`
+  const rules = text
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !line.startsWith('#'))
@@ -46,7 +46,7 @@ export function ignoreRules(text: string): IsIgnored {
     });
   return (path, isFolder) => {
     const rule = rules.findLast((one) => (isFolder || !one.onlyFolders) && one.matches(path));
-    return rule !== undefined && !rule.isException;
+    return rule === undefined ? /^templates\/\.[^/]+$/.test(path) : !rule.isException;
   };
 }
 
@@ -60,7 +60,7 @@ export async function readChartFolder(folder: string): Promise<ChartFiles> {
   let isIgnored: IsIgnored = ignoreRules('');
   // Synchronous calls read hundreds of small files several times faster.
   const read = (path: string): void => {
-    const full = join(top, path);
+    const full = `${top}${sep}${path}`;
     const own = lstatSync(full);
     // A symlink may point to another file in the chart, but not to other files on this machine.
     if (own.isSymbolicLink() && !realpathSync(full).startsWith(top + sep))

@@ -96,7 +96,10 @@ const depthOf = ({ path }: ChartTemplate): number => path.split('/').length;
  * shallowest folder wins, so a chart can override its dependencies; at the same depth, the first by name wins.
  */
 const inOrder = (all: readonly ChartTemplate[]): readonly ChartTemplate[] =>
-  all.toSorted((a, b) => depthOf(b) - depthOf(a) || (a.path < b.path ? 1 : -1));
+  all
+    .map((one) => ({ one, depth: depthOf(one) }))
+    .sort((a, b) => b.depth - a.depth || (a.one.path < b.one.path ? 1 : -1))
+    .map(({ one }) => one);
 
 /** The chart itself comes first. */
 const foldersOf = (

@@ -27,8 +27,8 @@ export function deepCopy(value: unknown, budget = { left: valuesMax }, depth = 0
   if (isList(value)) return Array.from(value, (item) => deepCopy(item, budget, depth + 1));
   if (!isMap(value) || value instanceof Map) return value;
   const copy: Dict = {};
-  for (const [key, item] of Object.entries(value))
-    put(copy, key, deepCopy(item, budget, depth + 1));
+  for (const key of Object.keys(value))
+    put(copy, key, deepCopy((value as Dict)[key], budget, depth + 1));
   return copy;
 }
 

@@ -14,9 +14,8 @@ function sorted(value: unknown): unknown {
   if (isList(value)) return Array.from(value, sorted);
   if (!isMap(value)) return value ?? null;
   const result: Dict = {};
-  const entries = value instanceof Map ? [...value] : Object.entries(value);
-  for (const [key, item] of entries.toSorted(([a], [b]) => (String(a) < String(b) ? -1 : 1)))
-    put(result, String(key), sorted(item));
+  if (value instanceof Map) return sorted(Object.fromEntries(value));
+  for (const key of Object.keys(value).sort()) put(result, key, sorted((value as Dict)[key]));
   return result;
 }
 
