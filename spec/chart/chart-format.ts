@@ -1,8 +1,10 @@
 /** Tells Compose charts from Kubernetes charts. Nothing in Chart.yaml says which one a chart is. */
 import type { ChartFormat } from './chart-functions-io.ts';
-import type { Chart } from './chart.ts';
 
-type ChartTree = Pick<Chart, 'files' | 'charts'>;
+interface ChartTree {
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly charts: readonly ChartTree[];
+}
 
 interface Text {
   readonly path: string;

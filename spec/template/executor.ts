@@ -285,7 +285,8 @@ export class Executor {
     if (value === absent && !this.#program.isStrict) return absent;
     let left = term.names.length;
     for (const name of term.names) {
-      const isLast = --left === 0;
+      left -= 1;
+      const isLast = left === 0;
       const method = methodOf(value, name);
       if (method !== undefined) {
         const args = isLast ? [...terms.map((one) => this.#term(one, dot)), ...piped] : [];

@@ -155,7 +155,7 @@ for (const [title, run] of [
 
 test('long: toYaml, JSON, quote and derivePassword equal those of Helm for random values', async (t) => {
   const pieces = [
-    ...' \n\t:#-?\'"\\[{,&|>%@`._019eExaZé😀\u00A0~=<',
+    ...Array.from(' \n\t:#-?\'"\\[{,&|>%@`._019eExaZé😀\u00A0~=<'),
     'word ',
     words(9),
     'null',
