@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import anyTest from 'ava';
 import type { TestFn } from 'ava';
 import { Lab, labsRoot, registerLabCleanup } from '#test/_support/lab';
+import { LabFaults } from '#test/_support/lab-faults';
 import { poll } from '#test/_support/poll';
 
 const test = anyTest as TestFn<Record<string, never>>;
@@ -71,18 +72,19 @@ for (const runtime of ['runc', 'crun']) {
     t.is(await inside('web', 'stat -c "%s %g" /memory/big'), '1048576 2000');
     t.is(await inside('web', 'echo row >/data/rows; stat -c "%a %g" /data'), '2775 2000');
 
-    await lab.fault('kill', 'host1');
+    new LabFaults(lab).signal('host1', 'SIGKILL');
     await poll('tesserad is back', () => inside('side', 'cat /file'));
     t.is(await inside('side', 'wc -c </memory/big'), '1048576');
-    const processes = await inside('side', '(sleep 0.1 &); sleep 0.5; ps -o stat,args');
-    t.regex(processes, /sleep 1001/);
+    const processes = await inside('side', '(sleep 0.1 &); sleep 0.5; ps -o stat,pid,args');
+    const [, pid] = /(\d+) sleep 1001/.exec(processes) ?? [];
+    t.truthy(pid, processes);
     t.notRegex(processes, /^Z/m, 'orphans are reaped');
     const asRoot = ['exec', '--user', '0', 'pod_web', 'sh', '-c', 'ls /proc/1/root/ 2>&1 || :'];
     t.regex(await lab.tsctl(asRoot), /Permission denied/);
 
     const [first] = await lab.tasks('pod_web');
-    await inside('side', 'rm /memory/big; touch /memory/old');
-    await lab.tryTsctl(['exec', '--container', 'side', 'pod_web', 'pkill', '-f', 'sleep 1001']);
+    // The task fails, and may take this command with it.
+    await lab.tryTsctl(['exec', '--container', 'side', 'pod_web', 'kill', pid ?? '']);
     await poll('a new task starts empty', async () => (await inside('side', 'ls /memory')) === '');
     t.is(await inside('web', 'cat /data/rows'), 'row');
     await poll('the ended task has left nothing', async () => {
