@@ -244,7 +244,7 @@ test('subpaths and scratch volumes survive an update, also by a client that does
   const shown = read(spec);
   const all = shown.TaskTemplate?.ContainerSpec?.Mounts ?? [];
   t.is(all[0]?.VolumeOptions?.Subpath, 'x');
-  const Mounts = all.map(({ VolumeOptions: _, ...known }) => known);
+  const Mounts = all.map((mount) => ({ ...mount, VolumeOptions: undefined }));
   const written = withContainer(shown, { Image: 'web:2', Mounts });
   const next = updated(spec, withNewerFields(44, shown, written)).task;
   t.like(next, { fsGroup: 5, isPidShared: true, containers: [{ mounts }] });
