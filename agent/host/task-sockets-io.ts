@@ -40,6 +40,8 @@ export class TaskSockets {
   readonly #take: (client: Socket, taskId: string) => void;
   readonly #log: Logger;
   readonly #listeners = new Map<string, Listener>();
+  /** The tasks that may have a folder. */
+  readonly #known = new Set<string>();
   #last: Promise<unknown> = Promise.resolve();
 
   /** `directory` must be emptied by a reboot. */
@@ -61,6 +63,7 @@ export class TaskSockets {
   open(taskId: string): Promise<string> {
     const folder = join(this.#directory, taskId);
     const path = join(folder, 'socket');
+    this.#known.add(taskId);
     return this.#inTurn(async () => {
       if (this.#listeners.has(taskId)) return path;
       // Only root can enter, since everybody may use the socket.
@@ -93,6 +96,7 @@ export class TaskSockets {
 
   /** The task need not have a socket. */
   remove(taskId: string): Promise<void> {
+    if (!this.#known.has(taskId)) return Promise.resolve();
     const folder = join(this.#directory, taskId);
     return this.#inTurn(async () => {
       const listener = this.#listeners.get(taskId);
@@ -100,6 +104,7 @@ export class TaskSockets {
       this.#listeners.delete(taskId);
       if (isMounted(folder)) await run('umount', '--lazy', folder);
       await rm(folder, { recursive: true, force: true });
+      this.#known.delete(taskId);
     });
   }
 
