@@ -7,6 +7,7 @@ import { condaProgram } from '#test/_support/docker';
 import { Lab, registerLabCleanup } from '#test/_support/lab';
 import { LabFaults } from '#test/_support/lab-faults';
 import { poll } from '#test/_support/poll';
+import { librariesOf } from '#test/_support/redis-image';
 
 const worker = 'host4';
 const patient = { deadlineMs: 90_000, everyMs: 300 };
@@ -27,7 +28,10 @@ scrape_configs:
       - {source_labels: [__meta_dockerswarm_task_slot], target_label: slot}
 `;
 
-/** The programs are static, and too large to be put into an image for each run. Both run as nobody. */
+/** Traefik needs it, although it needs no library. */
+const linker = librariesOf('/bin/sh').find((path) => path.includes('/ld-'));
+
+/** The programs are too large to be put into an image for each run. Both run as nobody. */
 const stack = (prometheus: string, traefik: string): string => `
 x-tessera: {traefik: {convert: false}}
 x-tool: &tool
@@ -64,7 +68,10 @@ services:
       - --api.insecure
       - --providers.swarm.exposedbydefault=false
       - --providers.swarm.refreshseconds=1s
-    volumes: ["/run/docker.sock:/var/run/docker.sock", "${traefik}:/traefik:ro"]
+    volumes:
+      - /run/docker.sock:/var/run/docker.sock
+      - ${traefik}:/traefik:ro
+      - ${linker}:${linker}:ro
     x-tessera: {docker-socket: viewer}
 `;
 
