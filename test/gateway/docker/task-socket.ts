@@ -42,7 +42,7 @@ async function socketOf(ref: string): Promise<string> {
   const found = await lab.daemon('host1').call(ControlService.getService, request);
   const { dockerSocket: own, mounts = [] } = found.service?.spec?.task?.containers[0] ?? {};
   const binds = mounts.map(({ source, target }) => `${source}:${target}`);
-  return [...(own ? [`${dockerSocketText(own)}:${own.targets}`] : []), ...binds].join(' ');
+  return [...(own ? [`${dockerSocketText(own)}:${own.targets.join()}`] : []), ...binds].join(' ');
 }
 
 /** The socket that `host` would give the service's task. The first manager that it tries is down. */
