@@ -142,11 +142,20 @@ export class Segments {
         subnets.push({ ...requested, gateway: requested.gateway || firstAddress(cidr) });
         continue;
       }
-      const cidr = this.#poolFor(network, family).next(conflictWith);
+      const cidr =
+        this.#largerPool(network, family)?.next(conflictWith) ??
+        this.#poolFor(network, family).next(conflictWith);
       if (cidr === undefined) return { kind: 'refused', error: this.#exhaustion(family, blocked) };
       subnets.push(SubnetConfig.create({ subnet: formatCidr(cidr), gateway: firstAddress(cidr) }));
     }
     return { kind: 'chosen', allocation: NetworkAllocation.create({ vni, subnets }) };
+  }
+
+  /** Many stacks share the network of a namespace, so it gets 16 times the addresses, if they are free. */
+  #largerPool({ spec }: Network, family: 4 | 6): SubnetPool | undefined {
+    if (family === 6 || !spec?.namespace) return undefined;
+    const { v4, v4Length, ingressLength } = this.#settings;
+    return new SubnetPool(v4, Math.max(ingressLength, v4Length - 4));
   }
 
   #poolFor(network: Network, family: 4 | 6): SubnetPool {

@@ -4,7 +4,7 @@ import { EndpointSpec, MappedPort, Network, NetworkAttachmentConfig, NetworkSpec
 import { NodeDescription } from '#proto';
 import { aServiceOf, OrchestrationWorld } from '#test/_support/orchestration';
 
-test('tasks on such networks wait for a node that is new enough', async (t) => {
+test('tasks on such networks wait for a node that is new enough; a namespace is larger', async (t) => {
   const world = new OrchestrationWorld({});
   await world.addNodes(1);
   const setVersion = (storeVersion: number) =>
@@ -33,6 +33,10 @@ test('tasks on such networks wait for a node that is new enough', async (t) => {
     return tasks.flatMap(({ nodeId, serviceId }) => (nodeId === '' ? [] : serviceId)).toSorted();
   };
   t.deepEqual(await placed(), ['plain']);
+  const subnets = world.store.view((tx) =>
+    ['plain', 'named'].map((id) => tx.get('network', id)?.allocation?.subnets[0]?.subnet.slice(-3)),
+  );
+  t.deepEqual(subnets, ['/24', '/20']);
   await setVersion(5);
   t.deepEqual(await placed(), ['mapped', 'named', 'plain']);
 });
