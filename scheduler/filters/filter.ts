@@ -149,7 +149,7 @@ function eligibilityRefusal(record: NodeRecord, requirements: Requirements): Ref
   if (!isNewEnough(record, requirements))
     return refusal(
       'platform',
-      'node(s) had a tesserad too old for secrets, configs, health checks or cluster volumes',
+      'node(s) had a tesserad too old for the settings or the networks of the service',
     );
   return undefined;
 }

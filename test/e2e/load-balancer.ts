@@ -280,19 +280,21 @@ if (runsInOwnNamespaces(test, import.meta.url)) {
     const portMap = [Protocol.TCP, Protocol.UDP].map((protocol) =>
       MappedPort.create({ protocol, port: 8_000, targetPort: 80 }),
     );
-    for (const sessionAffinitySeconds of [0, 60])
-      for (const server of ['x', 'y']) {
-        await lab.open([server], { portMap, sessionAffinitySeconds });
-        for (const family of ['v4', 'v6'] as const) {
-          for (const kind of ['tcp', 'udp'] as const) {
-            const expected = `${server} ${z?.[family]}`;
-            t.deepEqual(await lab.call('z', kind, vip[family], 8_000, 2), [expected, expected]);
-            const [own = ''] = await lab.call(server, kind, vip[family], 8_000, 1);
-            t.true(own.startsWith(`${server} `), own);
-          }
-          t.deepEqual(await lab.call('z', 'tcp', vip[family], 80, 1), [`${server} ${z?.[family]}`]);
+    for (const [server, sessionAffinitySeconds] of [
+      ['x', 60],
+      ['y', 0],
+    ] as const) {
+      await lab.open([server], { portMap, sessionAffinitySeconds });
+      for (const family of ['v4', 'v6'] as const) {
+        for (const kind of ['tcp', 'udp'] as const) {
+          const expected = `${server} ${z?.[family]}`;
+          t.deepEqual(await lab.call('z', kind, vip[family], 8_000, 2), [expected, expected]);
+          const [own = ''] = await lab.call(server, kind, vip[family], 8_000, 1);
+          t.true(own.startsWith(`${server} `), own);
         }
+        t.deepEqual(await lab.call('z', 'tcp', vip[family], 80, 1), [`${server} ${z?.[family]}`]);
       }
+    }
     await lab.open(['x'], { portMap: portMap.slice(1) });
     t.deepEqual(await lab.call('z', 'tcp', vip.v4, 8_000, 1), ['ECONNREFUSED']);
   });

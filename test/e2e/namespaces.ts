@@ -52,7 +52,7 @@ test.before('a lab of two hosts with an isolated namespace', async () => {
   await lab.tsctl(['network', 'create', '--isolated', '--namespace', 'prod', 'one']);
   await lab.tsctl(['network', 'create', '--namespace', 'dev', 'two']);
   await create(`--name client --network one --dns-search ${full} --dns-search svc.cluster.local
-    --dns-name me --port-map 80:8080 --hostname client`);
+    --dns-name me --port-map 80:8080 --hostname caller`);
   await create(`--name store --network one --replicas 2 --allow-from client --port-map http=80:8080
     --dns-name web --dns-name name=peers,type=headless,task-prefix=web
     --hostname web-{{.Task.Index}} --domainname peers.${full}`);
@@ -74,7 +74,7 @@ test.serial('every form of a name leads to the mapped port, and tasks count from
 test.serial(
   'a task reaches itself, and a port map opens nothing on an isolated network',
   async (t) => {
-    for (const name of ['me', 'client']) t.is(await get(client, name), 'client');
+    for (const name of ['me', 'client']) t.is(await get(client, name), 'caller');
     for (const task of await lab.awaitRunning('store', 2))
       t.regex(await get(task, 'me'), /No route to host/);
   },
