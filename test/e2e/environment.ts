@@ -57,9 +57,11 @@ test.serial(
   async (t) => {
     await fileWith('db.txt', first);
     const deploy = ['stack', 'deploy', '-c', await fileWith('compose.yaml', stack), 'shop'];
-    const plan = await lab.tsctl([...deploy, '--dry-run']);
-    t.regex(plan, /PASSWORD/);
     await lab.tsctl(deploy);
+    await fileWith('db.txt', second);
+    await fileWith('compose.yaml', stack.replace('AGAIN', 'OTHER'));
+    const { stdout: plan } = await lab.tryTsctl([...deploy, '--dry-run']);
+    t.regex(plan, /env=OTHER/);
     const task = await running('shop_app');
     const url = `db://${first}@${task?.status.address}`;
     const line = 'echo "$URL $AGAIN"; tr "\\0" "\\n" </proc/1/cmdline | tail -n 1';
@@ -104,8 +106,8 @@ test.serial(
   async (t) => {
     const has = (password: string) =>
       poll('the task has the password', async () => {
-        const { stdout } = await lab.tryTsctl(['exec', 'shop_app', 'printenv', 'PASSWORD']);
-        return stdout === `${password}\n` && (await running('shop_app'));
+        const seen = await inTask('shop_app', 'echo "$PASSWORD"');
+        return seen === password && (await running('shop_app'));
       });
     const before = await running('shop_app');
     new LabFaults(lab).signal('host1', 'SIGKILL');
@@ -130,7 +132,7 @@ test.serial('containers have their own limits, and non-root refuses root', async
 image: busybox:latest
 args: [sh, -c, '${idle}']
 limit-memory: 64m
-user: '1000'
+user: '1000:7'
 security-opt: [non-root]
 sidecars:
   - {name: side, image: 'busybox:latest', args: [sh, -c, '${idle}'], limit-memory: 16m, user: ':5'}
@@ -139,7 +141,7 @@ sidecars:
   await lab.tsctl(['service', 'create', '-q', '--from', file]);
   const line =
     'id -u; id -g; cd /sys/fs/cgroup; cat memory.max || cat memory/memory.limit_in_bytes';
-  t.is(await inTask('web', line), `1000\n0\n${64 << 20}`);
+  t.is(await inTask('web', line), `1000\n7\n${64 << 20}`);
   const side = await lab.tsctl(['exec', '--container', 'side', 'web', 'sh', '-c', line]);
   t.is(side.trim(), `0\n5\n${16 << 20}`);
 
