@@ -45,6 +45,7 @@ const longest: readonly string[] = [
   ...gate,
   'runtime-versions',
   'charts',
+  'kubernetes',
   'postgres',
   'service-commands',
   'encrypted-overlay',

@@ -2,18 +2,25 @@
 import { readFileSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { ociArchive } from '../../scripts/image-archive.ts';
-import type { BuiltImage } from '../../scripts/image-archive.ts';
+import type { BuiltImage, LayerEntry } from '../../scripts/image-archive.ts';
 import { debianImage } from './debian-image.ts';
 import { postgresSoftware } from './postgres-image.ts';
+
+/** Like the official image, it answers on port 80 without a configuration. */
+const nginxConfig = `user root; pid /tmp/nginx.pid; events {}
+http { server { listen 80; return 200 "Welcome\\n"; } }
+`;
 
 const nginx = (): Promise<BuiltImage> =>
   debianImage('nginx:1.27', {
     programs: ['/usr/sbin/nginx'],
     paths: ['/etc/nginx/mime.types'],
-    entries: ['var', 'var/lib', 'var/lib/nginx', 'var/log', 'var/log/nginx'].map((path) => ({
-      kind: 'directory',
-      path,
-    })),
+    entries: [
+      ...['var', 'var/lib', 'var/lib/nginx', 'var/log', 'var/log/nginx'].map(
+        (path): LayerEntry => ({ kind: 'directory', path }),
+      ),
+      { kind: 'file', path: 'etc/nginx/nginx.conf', content: nginxConfig },
+    ],
     config: { Cmd: ['nginx', '-g', 'daemon off;'] },
   });
 
