@@ -1,10 +1,17 @@
 /** Sprig's functions for password hashes, derived passwords and encryption. */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes, scryptSync } from 'node:crypto';
+import { genSaltSync, hashSync, truncates } from 'bcryptjs';
 import type { TemplateFunctions } from '../../template/values.ts';
 import { bytesOf, count, text, textOfBytes } from './arguments.ts';
-import { bcrypt } from './bcrypt.ts';
 
-const hash = (password: unknown): string => bcrypt(bytesOf(password), randomBytes(16));
+/** With the cost and the prefix that Helm uses. */
+function hash(password: unknown): string {
+  if (truncates(text(password))) throw new RangeError('the password is longer than 72 bytes');
+  return hashSync(
+    text(password),
+    genSaltSync(10).replace('$2b$', () => '$2a$'),
+  );
+}
 
 function htpasswd(user: unknown, password: unknown): string {
   if (text(user).includes(':')) throw new TypeError('a user name cannot contain a colon');
