@@ -1,8 +1,9 @@
 /** Puts secrets and configs into a container's environment, and expands `$(NAME)`. Pure. No error quotes a value. */
 import { ClusterError } from '#lib';
 import type { ContainerSpec, UsedPayload } from '#proto';
-import { limits } from '#spec/limits';
 
+/** Linux's limit for one variable, with its name. */
+const variableBytesMax = 131_072;
 /** Linux allows a quarter of the stack, usually 2 MiB, for arguments and environment together. */
 const insertedLengthMax = 1_048_576;
 
@@ -10,8 +11,8 @@ const insertedLengthMax = 1_048_576;
 export function variableValue({ kind, reference }: UsedPayload, data: Uint8Array): string {
   const text = Buffer.from(data).toString();
   const problem =
-    reference.env.length + data.length + 2 > limits.envBytesMax
-      ? `is larger than ${limits.envBytesMax} bytes`
+    reference.env.length + data.length + 2 > variableBytesMax
+      ? `is larger than ${variableBytesMax} bytes`
       : data.includes(0) || !Buffer.from(text).equals(data)
         ? 'is not text'
         : undefined;
