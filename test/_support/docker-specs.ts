@@ -89,7 +89,7 @@ const container = ({ secret, config }: SpecObjects) =>
       Init: flag,
       StopSignal: of('', 'SIGINT', 'sigquit'),
       TTY: flag,
-      OpenStdin: of(false),
+      OpenStdin: flag,
       ReadOnly: flag,
       Mounts: distinct('Target', mount),
       StopGracePeriod: duration,
@@ -159,7 +159,11 @@ const task = (objects: SpecObjects) =>
       Networks: fc.array(some({ Target: of(objects.network), Aliases: subset('db') }, 'Target'), {
         maxLength: 1,
       }),
-      LogDriver: of({ Name: 'json-file' }, { Name: 'local', Options: {} }),
+      LogDriver: of(
+        { Name: 'json-file' },
+        { Name: 'local', Options: {} },
+        { Options: { 'max-size': '1m' } },
+      ),
       ForceUpdate: count,
       Runtime: of('', 'container'),
     },

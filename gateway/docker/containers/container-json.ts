@@ -6,6 +6,7 @@ import { timeText } from '../http/times.ts';
 import { addressesWithPrefix } from '../objects/network-json.ts';
 import type { NetworksById } from '../objects/network-json.ts';
 import { familiarImage, mountKinds, nameIn, networkIdOf, protocols } from '../specs/names.ts';
+import { shownSpec } from '../specs/notes.ts';
 import { taskToDocker } from '../specs/to-docker.ts';
 import { exitCodeOf, hasRunFlag, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
@@ -209,6 +210,7 @@ export function inspectJson(container: Container, networks: NetworksById) {
   const PortBindings = bindingsJson(ports, '');
   const [Path = '', ...Args] = commandOf(container);
   const hasInput = hasRunFlag(container, 'stdin');
+  const logs = job?.spec && shownSpec(job.spec, []).TaskTemplate?.LogDriver;
   const { limits, reservations, memorySwapBytes = 0 } = spec.resources ?? {};
   return {
     Id: container.id,
@@ -226,7 +228,7 @@ export function inspectJson(container: Container, networks: NetworksById) {
       PortBindings,
       RestartPolicy: { Name: 'no', MaximumRetryCount: 0 },
       AutoRemove: hasRunFlag(container, 'rm'),
-      LogConfig: { Type: 'json-file', Config: {} },
+      LogConfig: { Type: logs?.Name || 'json-file', Config: logs?.Options ?? {} },
       Mounts: shown.Mounts,
       CapAdd: main.capabilityAdd,
       CapDrop: main.capabilityDrop,

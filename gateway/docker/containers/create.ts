@@ -17,6 +17,7 @@ import type { Reply } from '../http/reply.ts';
 import type { DockerRequest } from '../http/route.ts';
 import { afterRemovals } from '../objects/after-removals.ts';
 import { createMountedVolumes } from '../objects/volumes.ts';
+import { warningsOf } from '../specs/from-docker.ts';
 import { createSchema } from './create-schema.ts';
 import { ifFound } from './find.ts';
 import { containerIdOf } from './ids.ts';
@@ -98,5 +99,8 @@ export async function createContainer(request: DockerRequest): Promise<Reply> {
       `Conflict. The container name "/${name}" is already in use by container or service ${name}: remove that, or choose another name`,
     ),
   );
-  return json({ Id: containerIdOf(service?.id ?? ''), Warnings: warnings }, 201);
+  return json(
+    { Id: containerIdOf(service?.id ?? ''), Warnings: [...warningsOf(common), ...warnings] },
+    201,
+  );
 }

@@ -1,8 +1,8 @@
 /** Finds containers by Docker's rules, and follows their changes. */
-import { listServices, listTasks } from '#client/lists';
+import { listServices, listTasks, taskName } from '#client/lists';
 import { isTransient, reconnectDelayMs, reconnectMax } from '#client/reconnect';
 import { hasCode, sleep } from '#lib';
-import { ControlService, WatchEventKind } from '#proto';
+import { ControlService, TaskState, WatchEventKind } from '#proto';
 import type { Service, Task } from '#proto';
 import { badRequest, conflict, notFound } from '../http/errors.ts';
 import type { DockerRequest } from '../http/route.ts';
@@ -41,8 +41,20 @@ async function byJob({ connection }: Caller, ref: string): Promise<Container | u
   return tasks && containerOfJob(service, tasks);
 }
 
+/** The name of a slot means its newest task, unless only an older one runs, as during or after a failed start-first update. */
+async function taskOf({ connection }: Caller, ref: string): Promise<Task | undefined> {
+  const { task } = (await ifFound(connection.call(ControlService.getTask, { ref }))) ?? {};
+  const runs = ({ status }: Task): boolean => status?.state === TaskState.RUNNING;
+  if (task === undefined || runs(task)) return task;
+  const [, ...parts] = ref.split('.');
+  const last = parts.at(-1) ?? ref;
+  if (task.id === last || (parts.length > 1 && task.id.startsWith(last))) return task;
+  const others = await ifFound(listTasks(connection, { serviceRef: task.serviceId }));
+  return others?.find((one) => runs(one) && taskName(one) === taskName(task)) ?? task;
+}
+
 async function byTask(caller: Caller, ref: string): Promise<Container | undefined> {
-  const { task } = (await ifFound(caller.connection.call(ControlService.getTask, { ref }))) ?? {};
+  const task = await taskOf(caller, ref);
   if (task === undefined || !hasContainer(task)) return undefined;
   const job = mayBeOfRunJob(task) ? await byJob(caller, task.serviceId) : undefined;
   return job ?? containerOfTask(task);

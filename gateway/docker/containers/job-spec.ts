@@ -5,10 +5,11 @@ import { SecurityOptions, TaskSpec, terminalLabel } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { stackLabel } from '#spec/stack-label';
 import { badRequest, unsupported } from '../http/errors.ts';
-import { parseWith } from '../http/schema.ts';
+import { isZero, parseWith } from '../http/schema.ts';
 import { unlessZero } from '../specs/container-from-docker.ts';
 import { specFromDocker } from '../specs/from-docker.ts';
 import { networkOfId, protocols } from '../specs/names.ts';
+import { withNotes } from '../specs/notes.ts';
 import { refuse } from '../specs/refuse.ts';
 import { serviceSpecSchema } from '../specs/schema.ts';
 import type { DockerSpec } from '../specs/schema.ts';
@@ -188,7 +189,11 @@ function networksOf(given: CreateBody): readonly NetworkAttachmentConfig[] {
 /** `common`: from `asService`. */
 export function jobSpec(name: string, given: CreateBody, common: DockerSpec): ServiceSpec {
   const { HostConfig: host = {} } = given;
-  const spec = specFromDocker(common);
+  const { LogDriver } = common.TaskTemplate ?? {};
+  const spec = withNotes(
+    specFromDocker(common),
+    isZero(LogDriver) ? {} : { TaskTemplate: { LogDriver } },
+  );
   const task = TaskSpec.create(spec.task);
   const main = ContainerSpec.create(task.containers[0]);
   const flags = [given.OpenStdin && 'stdin', host.AutoRemove && 'rm'].filter(Boolean).join(',');

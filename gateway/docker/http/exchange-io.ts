@@ -49,6 +49,8 @@ export class Exchange {
     if (to instanceof http.ServerResponse) this.#response = to;
     else {
       this.#upgraded = to.on('error', () => to.destroy());
+      // It is a wrapper of the socket if the body arrives after the header.
+      to.allowHalfOpen = true;
       this.#response = new http.ServerResponse(request);
       this.#response.shouldKeepAlive = false;
       this.#response.assignSocket(request.socket);

@@ -1,9 +1,10 @@
 /** The routes of volumes: those of the cluster, and the local ones that nodes create for the mounts of tasks. */
 import * as v from 'valibot';
-import { listNodes, listServices, listVolumes } from '#client/lists';
+import { listNodes, listServices, listTasks, listVolumes } from '#client/lists';
 import { hasCode, newId } from '#lib';
 import { ControlService, MountKind, VolumeSpec } from '#proto';
-import type { Service, Volume } from '#proto';
+import type { Service, TaskSpec, Volume } from '#proto';
+import { fillValidTemplates } from '#spec/template/task-templates';
 import { conflict, notFound, replacing, unsupported } from '../http/errors.ts';
 import { empty, json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
@@ -14,7 +15,7 @@ import { isSame } from '../specs/is-same.ts';
 import { shownSpec } from '../specs/notes.ts';
 import { textMap } from '../specs/schema.ts';
 import type { DockerMount } from '../specs/schema.ts';
-import { afterRemovals, containersOf } from './after-removals.ts';
+import { afterRemovals } from './after-removals.ts';
 import { isPruned } from './prune-filters.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -44,11 +45,42 @@ const volumeJson = (Name: string, Labels: Labels, volume?: Volume) => ({
 const clusterVolumeJson = (volume: Volume) =>
   volumeJson(volume.spec?.name ?? '', volume.spec?.labels ?? {}, volume);
 
-const volumesOf = (service: Service): readonly string[] =>
-  containersOf(service)
+const volumesOf = (task: TaskSpec | undefined): readonly string[] =>
+  [...(task?.containers ?? []), ...(task?.initContainers ?? [])]
     .flatMap(({ mounts }) => mounts)
     .filter(({ kind }) => kind === MountKind.VOLUME || kind === MountKind.CLUSTER)
     .map(({ source }) => source);
+
+/** The name of a service for each volume that it mounts. Its tasks, also ended ones, tell what its templates mean. */
+async function volumeUsers(
+  { connection }: DockerRequest,
+  services: readonly Service[],
+): Promise<ReadonlyMap<string, string>> {
+  const kept = services.filter(({ isRemoving }) => !isRemoving);
+  const users = new Map(
+    kept.flatMap(({ spec }) => volumesOf(spec?.task).map((name) => [name, spec?.name ?? ''])),
+  );
+  if (!users.keys().some((name) => name.includes('{{'))) return users;
+  const ids = new Set(kept.map(({ id }) => id));
+  const nodes = new Map((await listNodes(connection)).map((one) => [one.id, one.description]));
+  for (const task of await listTasks(connection, { includeHistory: true })) {
+    const { id: taskId, spec, labels: serviceLabels, serviceId, serviceName, slot, nodeId } = task;
+    if (spec === undefined || !ids.has(serviceId)) continue;
+    const { hostname = '', platform } = nodes.get(nodeId) ?? {};
+    const facts = {
+      taskId,
+      serviceId,
+      serviceName,
+      serviceLabels,
+      slot,
+      nodeId,
+      hostname,
+      platform,
+    };
+    for (const name of volumesOf(fillValidTemplates(spec, facts))) users.set(name, serviceName);
+  }
+  return users;
+}
 
 /** Only by its name, as in Docker. */
 async function clusterVolume(
@@ -123,6 +155,13 @@ async function removeVolume(request: DockerRequest): Promise<void> {
     if (request.query.flag('force')) return;
     throw notFound(`get ${name}: no such volume`);
   }
+  if (volume === undefined) {
+    const user = (await volumeUsers(request, (await listServices(connection)).services)).get(name);
+    if (user !== undefined)
+      throw conflict(
+        `remove ${name}: volume is in use - remove container or service ${user} first`,
+      );
+  }
   // Docker would delete the data of one node.
   if (hosts.length > 1)
     throw conflict(
@@ -130,7 +169,7 @@ async function removeVolume(request: DockerRequest): Promise<void> {
     );
   const removed = afterRemovals<unknown>(
     request,
-    (service) => volumesOf(service).includes(name),
+    (service) => volumesOf(service.spec?.task).includes(name),
     () =>
       volume === undefined
         ? connection.call(ControlService.removeLocalVolume, { name, nodeRef: hosts[0] ?? '' })
@@ -150,7 +189,7 @@ export const volumeRoutes: Routes = {
       localVolumes(request),
       listServices(request.connection),
     ]);
-    const [labels, used] = [mountLabels(services), new Set(services.flatMap(volumesOf))];
+    const [labels, used] = [mountLabels(services), await volumeUsers(request, services)];
     const byName = new Map(
       [...locals.keys()].map((name) => [name, volumeJson(name, labels.get(name) ?? {})]),
     );

@@ -11,13 +11,14 @@ import type { DockerRequest } from '../http/route.ts';
 import { afterRemovals } from '../objects/after-removals.ts';
 import { registryAuthOf } from '../objects/distribution.ts';
 import { createMountedVolumes } from '../objects/volumes.ts';
-import { specFromDocker, withTaskNetworks } from '../specs/from-docker.ts';
+import { specFromDocker, warningsOf, withTaskNetworks } from '../specs/from-docker.ts';
 import { isSame } from '../specs/is-same.ts';
 import { mergedSpec, withNewerFields } from '../specs/merge.ts';
 import { familiarImage, networkIdOf, networkOfId } from '../specs/names.ts';
 import { withNotes, withUpdatedNotes } from '../specs/notes.ts';
 import { serviceSpecSchema } from '../specs/schema.ts';
 import type { DockerMount, DockerSpec } from '../specs/schema.ts';
+import { socketWarnings, withSocketsAsRead } from '../specs/task-socket.ts';
 import { findService } from './find-service.ts';
 import { specOfService } from './service-json.ts';
 
@@ -111,7 +112,7 @@ export async function createService(request: DockerRequest): Promise<Reply> {
   const { service, warnings } = await replacing(created, 'ALREADY_EXISTS', ({ message }) =>
     conflict(`name conflicts with an existing object: ${message}`),
   );
-  return json({ ID: service?.id, Warnings: warnings }, 201);
+  return json({ ID: service?.id, Warnings: [...warningsOf(written), ...warnings] }, 201);
 }
 
 /** Go's client respells the image with every update. */
@@ -154,21 +155,26 @@ async function applySpec(request: DockerRequest, service: Service): Promise<read
   const read = specOfService(service);
   const given = await writtenSpec(request, stored.task?.networks.map((one) => one.network) ?? []);
   const whole = withNewerFields(request.version, read, { ...given, Name: given.Name || read.Name });
-  const { written, warnings } = withAutoscaledMode(stored, read, withImageAsRead(read, whole));
+  const { written, warnings } = withAutoscaledMode(
+    stored,
+    read,
+    withSocketsAsRead(stored, withImageAsRead(read, whole)),
+  );
   const merged = mergedSpec(stored, read, written);
   const spec = withAuth(withUpdatedNotes(merged, read, written), registryAuthOf(request));
   const isImageChanged = imageOf(read) !== imageOf(written);
   // Changed tasks get the image that was loaded last, as in Docker.
-  const wish =
+  const isTaskChanged =
     isImageChanged ||
-    !isSame({ ...merged.task, placement: undefined }, { ...stored.task, placement: undefined })
-      ? await imageWish(request, imageOf(written), isImageChanged)
-      : {};
+    !isSame({ ...merged.task, placement: undefined }, { ...stored.task, placement: undefined });
+  const wish = isTaskChanged ? await imageWish(request, imageOf(written), isImageChanged) : {};
   await createVolumes(request, spec, written, read);
   const update = { ref: service.id, version: service.meta?.version ?? 0, spec, ...wish };
   const answer = await request.connection.call(ControlService.updateService, update);
   if (isSame(merged, stored) && !isImageChanged) await resume(request, answer.service ?? service);
-  return [...warnings, ...answer.warnings];
+  const known = isTaskChanged ? [] : warningsOf(read);
+  const news = warningsOf(written).filter((one) => !known.includes(one));
+  return [...warnings, ...news, ...socketWarnings(stored, merged), ...answer.warnings];
 }
 
 export async function updateService(request: DockerRequest): Promise<Reply> {

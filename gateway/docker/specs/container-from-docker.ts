@@ -144,11 +144,6 @@ function securityOf(given: DockerContainer['Privileges'] = {}): SecurityOptions 
 export function containerFromDocker(given: DockerContainer): ContainerSpec {
   const { Isolation = '', StopGracePeriod } = given;
   refuse(`${at}.Isolation`, !['', 'default'].includes(Isolation), 'it is for Windows; use default');
-  refuse(
-    `${at}.OpenStdin`,
-    given.OpenStdin,
-    "use TTY alone to keep a shell running, and 'docker exec -i' for input",
-  );
   if (given.Configs?.some(({ Runtime }) => Runtime !== undefined) === true)
     throw unsupportedField(`${at}.Configs.Runtime`, 'it is for Windows containers; use File');
   return ContainerSpec.create({

@@ -71,17 +71,34 @@ function refuseRuntimes({ PluginSpec, NetworkAttachmentSpec, Runtime = '' }: Doc
   refuse('this TaskTemplate.Runtime', !['', 'container'].includes(Runtime), instead);
 }
 
-function refuseLogDriver({ Name = '', Options }: DockerTask['LogDriver'] = {}): void {
+/** Those of Docker's drivers json-file and local. */
+const logOptions =
+  /^(?:max-size|max-file|compress|mode|max-buffer-size|tag|(?:labels|env)(?:-regex)?)$/;
+
+function refuseLogDriver({ Name = '', Options = {} }: DockerTask['LogDriver'] = {}): void {
   refuse(
     'this TaskTemplate.LogDriver',
     !['', 'json-file', 'local'].includes(Name),
     "leave it out: nodes keep the logs, and 'tsctl log-drain create' sends them elsewhere",
   );
   refuse(
-    'TaskTemplate.LogDriver.Options',
-    Object.keys(Options ?? {}),
-    "leave them out: nodes rotate all logs, within the limits of 'tsctl cluster update'",
+    'these TaskTemplate.LogDriver.Options',
+    Object.keys(Options).some((name) => !logOptions.test(name)),
+    'use those of the driver json-file, such as max-size and max-file',
   );
+}
+
+/** For the fields that are only kept in the notes, to be read back. */
+export function warningsOf({ TaskTemplate: task = {} }: DockerSpec): readonly string[] {
+  const { OpenStdin = false, TTY = false } = task.ContainerSpec ?? {};
+  const options = Object.keys(task.LogDriver?.Options ?? {}).join(', ');
+  return [
+    options &&
+      `the log options ${options} have no effect: nodes rotate all logs, within the limits of 'tsctl cluster update'`,
+    OpenStdin && !TTY
+      ? "OpenStdin (stdin_open) has no effect, so the input is empty: add a TTY to keep a shell running, or use 'docker exec -i'"
+      : '',
+  ].filter(Boolean);
 }
 
 function taskOf(given: DockerTask): TaskSpec {

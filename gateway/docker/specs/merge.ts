@@ -4,18 +4,12 @@
  * keeps its stored form and replaces no task. Pure.
  */
 import { DnsConfig, EndpointSpec, HealthCheck, Placement, ResourceRequirements } from '#proto';
-import {
-  Resources,
-  RestartPolicy,
-  SecurityOptions,
-  TaskSpec,
-  isHostSocket,
-  mainContainer,
-} from '#proto';
+import { Resources, RestartPolicy, SecurityOptions, TaskSpec, mainContainer } from '#proto';
 import type { ContainerSpec, ServiceSpec } from '#proto';
 import { specFromDocker, updateFromDocker } from './from-docker.ts';
 import { isSame } from './is-same.ts';
 import type { DockerSpec } from './schema.ts';
+import { shownMounts, withTaskSocket } from './task-socket.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -92,13 +86,6 @@ function withComposeLabels(next: ContainerSpec, { labels }: ContainerSpec): Cont
   return { ...next, labels: { ...Object.fromEntries(kept), ...next.labels } };
 }
 
-/** The file that a stack was deployed from still has the mount that has become the task's socket. */
-function withoutReplacedMounts(next: ContainerSpec): ContainerSpec {
-  const { targets = [] } = next.dockerSocket ?? {};
-  const mounts = next.mounts.filter((one) => !isHostSocket(one) || !targets.includes(one.target));
-  return { ...next, mounts };
-}
-
 /** A service that has a back-off keeps it when its delay changes. */
 function withBackoff(next: RestartPolicy, stored: RestartPolicy | undefined): RestartPolicy {
   const delayMaxMs = stored?.delayMaxMs;
@@ -118,12 +105,12 @@ export function mergedSpec(
   const merged = mergeFields(
     { ...specFromDocker(read) },
     { ...specFromDocker(written) },
-    { ...stored, task: { ...task, containers: [main] } },
+    { ...stored, task: { ...task, containers: [main && { ...main, mounts: shownMounts(main) }] } },
   ) as unknown as ServiceSpec;
   const { task: next = task } = merged;
   const placed = (containers: readonly ContainerSpec[]): readonly ContainerSpec[] =>
     containers.map((one) =>
-      one === main ? withComposeLabels(withoutReplacedMounts(next.containers[0] ?? one), one) : one,
+      one === main ? withComposeLabels(withTaskSocket(next.containers[0] ?? one, one), one) : one,
     );
   return {
     ...merged,

@@ -8,6 +8,7 @@ import * as names from './names.ts';
 import { nameIn, nanosecondsOf } from './names.ts';
 import type { DockerContainer, DockerFile, DockerMount, DockerPort } from './schema.ts';
 import type { DockerSpec, DockerTask, DockerUpdate } from './schema.ts';
+import { shownMounts } from './task-socket.ts';
 
 const list = <T>(items: readonly T[] = []): T[] | undefined =>
   items.length === 0 ? undefined : [...items];
@@ -82,7 +83,7 @@ const containerJson = (task: TaskSpec, one: ContainerSpec, image: string): Docke
   StopSignal: one.stopSignal || undefined,
   TTY: one.tty || undefined,
   ReadOnly: one.isReadOnly || undefined,
-  Mounts: list(one.mounts.map(mountJson)),
+  Mounts: list(shownMounts(one).map(mountJson)),
   StopGracePeriod: one.stopGracePeriodMs && nanosecondsOf(one.stopGracePeriodMs),
   Healthcheck: healthJson(one.health),
   Hosts: list(task.hosts.map((line) => line.replace(/^([^:]*):(.*)$/, '$2 $1'))),

@@ -11,8 +11,10 @@ import { attempt, run, succeeded } from '#test/_support/command';
 import type { CommandResult } from '#test/_support/command';
 import { cliVersions, dockerOf, dockerProgram } from '#test/_support/docker';
 import type { CliVersion } from '#test/_support/docker';
+import { scriptedPrograms } from '#test/_support/docker-programs';
 import { freePort } from '#test/_support/free-port';
 import { SimulatedLab } from '#test/_support/simulated-lab';
+import { TestDaemon } from '#test/_support/test-daemon';
 
 const main = join(import.meta.dirname, '../../../cli/main.ts');
 let lab: SimulatedLab;
@@ -37,6 +39,7 @@ async function docker(cli: CliVersion, who: string, line: string): Promise<strin
 }
 
 async function setUp(): Promise<void> {
+  TestDaemon.programs = scriptedPrograms('/nonexistent', () => []);
   lab = await SimulatedLab.up(1);
   port = await freePort();
 }
@@ -96,6 +99,20 @@ test.serial("long: a certificate has its user's role, until its token is removed
   t.is(await statusOf('/nodes', { headers: { authorization: `Bearer ${bearer}` } }), 200);
   await lab.tsctl(['token', 'rm', token]);
   t.is(await statusOf('/nodes', { cert, key }), 401);
+});
+
+test.serial('long: over TLS, an exec goes on after the end of its input', async (t) => {
+  t.timeout(600_000);
+  await (ready ??= setUp());
+  await lab.tsctl(['cluster', 'update', '--gateway-port', String(port)]);
+  await lab.tsctl(['service', 'create', '-d', '--name', 'web', 'web:1']);
+  await lab.awaitRunning('web', 1);
+  const host = `unix://${lab.daemon('host1').socket}`;
+  const flags = ['--docker', '--name', 'tls', '--role', 'admin'];
+  succeeded(flags, await tsctl('carol', '-H', host, 'context', 'export', ...flags));
+  for (const cli of cliVersions)
+    for (const flag of ['-i=false', '-i'])
+      t.is(await docker(cli, 'carol', `--context tls exec ${flag} web.1 say hi`), 'hi', cli);
 });
 
 /** An `ssh` that starts an sshd for each login, with a /run of its own. The account's home folder is `host`. */

@@ -83,7 +83,6 @@ test('an update from any spec to another means the same as creating the other', 
 test('a field that cannot be honoured is refused by name, in one line with advice', (t) => {
   const inMount = (fields: object) => ({ Mounts: [{ Type: 'bind', ...fields }] });
   const ofContainer: Readonly<Record<string, object>> = {
-    OpenStdin: { OpenStdin: true },
     Isolation: { Isolation: 'hyperv' },
     CredentialSpec: { Privileges: { CredentialSpec: { File: 'a' } } },
     SELinuxContext: { Privileges: { SELinuxContext: { Level: 's0' } } },
@@ -109,7 +108,7 @@ test('a field that cannot be honoured is refused by name, in one line with advic
     NetworkAttachmentSpec: { NetworkAttachmentSpec: { ContainerID: 'a' } },
     Runtime: { Runtime: 'plugin' },
     LogDriver: { LogDriver: { Name: 'syslog' } },
-    'LogDriver.Options': { LogDriver: { Options: { 'max-size': '1m' } } },
+    'LogDriver.Options': { LogDriver: { Options: { 'syslog-address': 'a' } } },
     DriverOpts: { Networks: [{ DriverOpts: { a: '' } }] },
     NamedResourceSpec: {
       Resources: { Reservations: { GenericResources: [{ NamedResourceSpec: { Kind: 'a' } }] } },
