@@ -30,6 +30,8 @@ const cutOffAfterMs: Ms = 10_000;
 /** Time without a session after which the node acts on its own. Longer than an election usually takes. */
 const aloneAfterMs: Ms = 5_000;
 const heartbeatJitter = 0.1;
+/** The longest period of a node that needs a lease: the leader confirms a heartbeat only when it answers a later one. */
+const leasePeriodMaxMs: Ms = 2_000;
 /** Maximum number of numbered heartbeats whose send times are kept. */
 const heartbeatsMax = 64;
 
@@ -267,8 +269,15 @@ export class Session {
 
   #scheduleHeartbeat(open: Open): void {
     const { random } = this.#options;
-    const delayMs = open.periodMs * (1 - heartbeatJitter * random.next());
-    this.#wake(delayMs, () => this.#heartbeat(open));
+    this.#awaitHeartbeat(open, open.periodMs * (1 - heartbeatJitter * random.next()));
+  }
+
+  #awaitHeartbeat(open: Open, leftMs: Ms): void {
+    const stepMs = Math.min(leftMs, leasePeriodMaxMs);
+    this.#wake(stepMs, () => {
+      if (stepMs === leftMs || this.#options.needsLease?.() === true) this.#heartbeat(open);
+      else this.#awaitHeartbeat(open, leftMs - stepMs);
+    });
   }
 
   #heartbeat(open: Open): void {

@@ -34,6 +34,18 @@ test('a task keeps running while heartbeats are answered, and through a short ou
   t.is(phase(world, 'one'), 'running');
 });
 
+test('a heartbeat period that is longer than the lease neither delays nor stops a task', async (t) => {
+  const world = new AgentWorld();
+  world.manager.heartbeatPeriodMs = 2 * leaseMs;
+  await world.begin();
+  await world.clock.advance(10_000);
+  t.is(world.manager.heartbeats, 0);
+  world.manager.assign([assigned('one', { spec: spec(true) })]);
+  await world.reaches('one', RUNNING, 3_000);
+  await world.clock.advance(5 * 60_000);
+  t.is(phase(world, 'one'), 'running');
+});
+
 test('when the lease expires the task gets its stop signal and fails; other tasks keep running', async (t) => {
   const world = await begun();
   cutOff(world);
