@@ -12,26 +12,27 @@ import { findContainer, findRunning, ifFound, isRunning } from './find.ts';
 import { noInput, programOutput, startIn } from './programs.ts';
 
 const periodMs: Ms = 1_000;
-const clockDifferenceMs: Ms = 3_600_000;
 const psBytesMax = 4 << 20;
 
+/** `readAtMs` is on the node's monotonic clock, so the time of day is that of the answer. */
+type Sample = TaskStats & { readonly answeredAtMs: Ms };
+
 /** Clients use only differences of the host's CPU time, which is the time that has passed for each CPU. */
-const cpuJson = ({ createdAtMs }: Container, cpus: number, stats: TaskStats | undefined) => ({
+const cpuJson = (cpus: number, stats: TaskStats | undefined) => ({
   cpu_usage: { total_usage: (stats?.cpuUs ?? 0) * 1000 },
-  system_cpu_usage:
-    stats && Math.max(0, Math.round(stats.readAtMs - createdAtMs + clockDifferenceMs)) * 1e6 * cpus,
+  system_cpu_usage: stats && stats.readAtMs * 1e6 * cpus,
   online_cpus: stats && cpus,
 });
 
-function statsJson(container: Container, cpus: number, stats?: TaskStats, before?: TaskStats) {
+function statsJson(container: Container, cpus: number, stats?: Sample, before?: Sample) {
   const io = (op: string, value: number) => ({ major: 0, minor: 0, op, value });
   return {
     id: container.id,
     name: `/${container.name}`,
-    read: timeText(stats?.readAtMs ?? 0),
-    preread: timeText(before?.readAtMs ?? 0),
-    cpu_stats: cpuJson(container, cpus, stats),
-    precpu_stats: cpuJson(container, cpus, before),
+    read: timeText(stats?.answeredAtMs ?? 0),
+    preread: timeText(before?.answeredAtMs ?? 0),
+    cpu_stats: cpuJson(cpus, stats),
+    precpu_stats: cpuJson(cpus, before),
     pids_stats: { current: stats?.processes },
     memory_stats: stats
       ? { usage: stats.memoryBytes, limit: stats.memoryLimitBytes, stats: { inactive_file: 0 } }
@@ -54,11 +55,11 @@ async function* samples({ connection, clock, signal }: DockerRequest, container:
   const { id, nodeId } = container.task;
   const found = await unlessRefused(connection.call(ControlService.getNode, { ref: nodeId }));
   const cpus = Math.max(1, Math.round((found?.node?.description?.resources?.cpuNano ?? 0) / 1e9));
-  for (let before: TaskStats | undefined; ; await sleep(clock, periodMs, signal)) {
+  for (let before: Sample | undefined; ; await sleep(clock, periodMs, signal)) {
     const answer = await ifFound(connection.call(ControlService.getTaskStats, { refs: [id] }));
     const [problem] = Object.entries(answer?.errors ?? {});
     if (problem !== undefined) throw new ClusterError('UNAVAILABLE', problem.join(': '));
-    const stats = answer?.tasks[0];
+    const stats = answer?.tasks[0] && { ...answer.tasks[0], answeredAtMs: clock.now() };
     yield statsJson(container, cpus, stats, stats && before);
     if (stats === undefined) return;
     before = stats;

@@ -150,6 +150,10 @@ test.serial('long: dockerode uses the tasks of all nodes as containers', async (
   t.regex(String(await container.logs({ stdout: true, timestamps: true })), /\.\d{9}Z started/);
   const stats = await container.stats({ stream: false, 'one-shot': true });
   t.like(stats, { id: Id, memory_stats: { usage: 1 << 20 }, cpu_stats: { online_cpus: 4 } });
+  t.true(
+    stats.cpu_stats.system_cpu_usage > 0 &&
+      Date.parse(stats.read) >= (summary?.Created ?? 0) * 1000,
+  );
   t.deepEqual(await container.top(), {
     Titles: ['PID', 'USER', 'TIME', 'COMMAND'],
     Processes: [['1', 'root', '0:00', 'sleep 1d']],
