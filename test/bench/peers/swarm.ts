@@ -15,10 +15,13 @@ import { hideCgroup2 } from '#test/_support/control-groups';
 import { poll } from '#test/_support/poll';
 import { containersOf, runningTasksOf } from './docker-api.ts';
 
-const bridge = 'tsswarm';
-/** Cgroups of the hosts, next to those of our labs: the hierarchy affects how fast processes start. */
-const groups = 'tsswarm';
-const network = '10.79.0';
+/** Swarms that run at the same time differ in both fields. */
+export interface SwarmSite {
+  /** Of the bridge, and of the hosts' cgroups, next to those of our labs: the hierarchy affects how fast processes start. */
+  readonly name: string;
+  /** The first three bytes of the hosts' addresses. */
+  readonly network: string;
+}
 
 export interface SwarmService {
   readonly name: string;
@@ -56,15 +59,17 @@ export function swarmIsInstalled(): boolean {
 class Host {
   readonly number: number;
   readonly folder: string;
+  readonly #site: SwarmSite;
   daemon: ChildProcess | undefined;
 
-  constructor(number: number, root: string) {
+  constructor(number: number, root: string, site: SwarmSite) {
+    this.#site = site;
     this.number = number;
     this.folder = join(root, String(number));
   }
 
   get namespace(): string {
-    return `tsswarm${this.number}`;
+    return `${this.#site.name}${this.number}`;
   }
 
   get socket(): string {
@@ -76,6 +81,7 @@ class Host {
   }
 
   async start(): Promise<void> {
+    const { name: bridge, network } = this.#site;
     const veth = `${this.namespace}v`;
     await attempt(['ip', 'link', 'del', veth]);
     await attempt(['ip', 'netns', 'del', this.namespace]);
@@ -118,11 +124,11 @@ exec dockerd --data-root "$1/lib" --exec-root /run/docker -H "unix://$1/docker.s
     }
     await attempt(['ip', 'link', 'del', `${this.namespace}v`]);
     await attempt(['ip', 'netns', 'del', this.namespace]);
-    await removeGroups(groups, this.namespace);
+    await removeGroups(this.#site.name, this.namespace);
   }
 
   get #group(): string {
-    return `/${cgroupRoot}/${groups}/${this.namespace}`;
+    return `/${cgroupRoot}/${this.#site.name}/${this.namespace}`;
   }
 
   /**
@@ -130,7 +136,7 @@ exec dockerd --data-root "$1/lib" --exec-root /run/docker -H "unix://$1/docker.s
    * contain processes if they have child groups.
    */
   #enterGroup(): string {
-    return makeHostGroups(groups, this.namespace)
+    return makeHostGroups(this.#site.name, this.namespace)
       .filter((file) => !existsSync(join(dirname(file), 'cgroup.controllers')))
       .join(' ');
   }
@@ -151,12 +157,17 @@ async function loadImage(hosts: readonly Host[], image: string): Promise<void> {
 }
 
 /** Starts a swarm of `count` hosts, all of them managers, with `image` on each. */
-export async function startSwarm(count: number, image: string): Promise<SwarmLab> {
+export async function startSwarm(
+  count: number,
+  image: string,
+  site: SwarmSite = { name: 'tsswarm', network: '10.79.0' },
+): Promise<SwarmLab> {
+  const { name: bridge, network } = site;
   const root = await mkdtemp('/var/tmp/tsswarm-');
   await attempt(['ip', 'link', 'add', bridge, 'type', 'bridge']);
   await attempt(['ip', 'addr', 'add', `${network}.254/24`, 'dev', bridge]);
   await run(['ip', 'link', 'set', bridge, 'up']);
-  const hosts = Array.from({ length: count }, (_, i) => new Host(i + 1, root));
+  const hosts = Array.from({ length: count }, (_, i) => new Host(i + 1, root, site));
   const hostOf = (number: number): Host => {
     const host = hosts[number - 1];
     if (host === undefined) throw new Error(`the swarm has no host ${number}`);
@@ -165,7 +176,7 @@ export async function startSwarm(count: number, image: string): Promise<SwarmLab
   const close = async (): Promise<void> => {
     await Promise.all(hosts.map((host) => host.stop()));
     await attempt(['ip', 'link', 'del', bridge]);
-    await removeGroups(groups);
+    await removeGroups(site.name);
     await rm(root, { recursive: true, force: true });
   };
   try {
