@@ -62,9 +62,11 @@ export async function bench(): Promise<Row[]> {
       0.4,
       (docker, round) => measureCreate(docker, `many${round}`),
     );
-    // dockerd knows only the containers of its own node.
+    // dockerd knows only the containers of its own node, so both sides get one of those.
     const executed = await compare('docker exec', 15, 1, async (docker) => {
-      const [id = ''] = (await docker.run(['ps', '-q', '--filter', 'name=many1'])).split('\n');
+      const node = (await docker.run(['info', '--format', '{{.Swarm.NodeID}}'])).trim();
+      const filter = `--filter=label=com.docker.swarm.node.id=${node}`;
+      const [id = ''] = (await docker.run(['ps', '-q', filter])).split('\n');
       return timed(() => docker.run(['exec', id, 'hostname']));
     });
     for (const docker of sides)
