@@ -2,6 +2,7 @@
  * The Swarm tutorial on real hosts with both CLIs. With DOCKERD=1 it also runs against Docker Swarm, and both transcripts are
  * written to build/docker-tutorial/ for `diff`.
  */
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import test from 'ava';
@@ -36,7 +37,10 @@ type Hosts = readonly [TutorialHost, TutorialHost, TutorialHost];
 async function record(side: string, cli: CliVersion, hosts: Hosts): Promise<void> {
   for (const { docker } of hosts) await docker.run(['swarm', 'leave', '--force']);
   const url = `http://${hosts[2].address.replace(/:.*/, '')}:8080/`;
-  const answers = () =>
+  // dockerd publishes ports with IPVS, which not every kernel has.
+  const isPublished = side === 'tessera' || existsSync('/proc/net/ip_vs');
+  const answers = async () =>
+    isPublished &&
     poll('the published port answers', () => fetch(url, { signal: AbortSignal.timeout(2_000) }));
   const steps = await runTutorial(hosts, cli, answers);
   await mkdir(folder, { recursive: true });

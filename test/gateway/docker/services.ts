@@ -43,15 +43,18 @@ async function cluster(t: ExecutionContext, cli: CliVersion = '20.10') {
 }
 
 for (const cli of cliVersions) {
-  test.serial(`long: the Swarm tutorial works with docker ${cli}`, async (t) => {
-    t.timeout(300_000);
-    const host = async (name: string) => {
-      const daemon = await TestDaemon.start(t, name, nodeManager);
-      return { name, address: daemon.address, docker: dockerOf(daemon) };
-    };
-    const hosts = [await host('host1'), await host('host2'), await host('host3')] as const;
-    await t.notThrowsAsync(runTutorial(hosts, cli, () => Promise.resolve()));
-  });
+  test.serial(
+    `${cli === '20.10' ? '' : 'long: '}the Swarm tutorial works with docker ${cli}`,
+    async (t) => {
+      t.timeout(300_000);
+      const host = async (name: string) => {
+        const daemon = await TestDaemon.start(t, name, nodeManager);
+        return { name, address: daemon.address, docker: dockerOf(daemon) };
+      };
+      const hosts = [await host('host1'), await host('host2'), await host('host3')] as const;
+      await t.notThrowsAsync(runTutorial(hosts, cli, () => Promise.resolve()));
+    },
+  );
 
   test.serial(
     `long: docker ${cli} updates a service of tsctl without losing or replacing anything`,
