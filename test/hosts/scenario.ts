@@ -151,7 +151,7 @@ async function assertGroupAccess(host: Machine): Promise<void> {
     );
   const open = (await usable('stranger')).split('\n');
   const gained = (await usable('member')).split('\n').filter((path) => !open.includes(path));
-  assert.deepEqual(gained, [socket]);
+  assert.deepEqual(gained, ['/run/tessera/docker.sock', socket]);
 }
 
 async function formCluster([first, second]: Setting['hosts']): Promise<void> {
@@ -359,7 +359,7 @@ export async function testPackage(setting: Setting): Promise<void> {
   await report.step('doctor host is clean', [installed], () =>
     onEach(hosts, (host) => host.run('tsctl doctor host')),
   );
-  await report.step('the group tessera opens the socket and nothing else', [loaded], () =>
+  await report.step('the group tessera opens the sockets and nothing else', [loaded], () =>
     assertGroupAccess(first),
   );
   await report.step('doctor network is clean', [loaded], () =>
