@@ -7,6 +7,8 @@ export const namespaceLabel = 'io.kubernetes.namespace';
 export const nameLabel = 'io.kubernetes.name';
 /** On services: the kind of workload. */
 export const kindLabel = 'io.kubernetes.kind';
+/** On Jobs and Pods: a digest of the manifest's `spec`, which the data of its Secrets and ConfigMaps does not change. */
+export const manifestLabel = 'tessera.io/manifest-digest';
 /** On secrets and configs, each of which holds one key of a Secret or ConfigMap. */
 export const keyLabel = 'io.kubernetes.key';
 /** On secrets. */

@@ -24,6 +24,8 @@ import { readDeployedSockets } from '#client/stack/deployed-sockets';
 
 export interface ReleaseFlags extends SourceFlags, ValueFlags, PlanFlags, NamespaceFlag, HooksFlag {
   readonly ignoreRoles?: boolean;
+  readonly skipCrds?: boolean;
+  readonly regenerateSecrets?: boolean;
   readonly wait?: boolean;
   readonly atomic?: boolean;
   readonly detach?: boolean;
@@ -42,6 +44,11 @@ export function addReleaseFlags(command: Command): void {
     )
     .option('--create-namespace', 'has no effect: namespaces are created as needed')
     .option('--ignore-roles', ignoreRolesHelp)
+    .option('--skip-crds', "leave out the files in the chart's crds directory")
+    .option(
+      '--regenerate-secrets',
+      'replace generated passwords that cannot be kept, even if the release has volumes',
+    )
     .option('--no-hooks', "do not run the chart's hooks")
     .option('--atomic', 'if a service fails, roll back to the previous version (default true)')
     .option(
@@ -90,6 +97,8 @@ export async function installRelease(
     readProxies: () => readDeployedProxies(connection, name),
     readState: () => readNamespace(connection, place),
     ignoresRoles: flags.ignoreRoles === true,
+    skipsCrds: flags.skipCrds === true,
+    regeneratesSecrets: flags.regenerateSecrets === true,
     skipsHooks: flags.hooks === false,
     awaitsHealth: flags.wait === true,
     warn: warner(cli),

@@ -6,8 +6,9 @@ import type { Connection } from '#client/connection';
 import { listServices } from '#client/lists';
 import { durationText, humanMemory } from '#lib';
 import type { Ms } from '#lib';
-import { ControlService, coarseUsage, fineUsage } from '#proto';
+import { ControlService, coarseUsage, fineUsage, reservationsOf } from '#proto';
 import type { Resources, Service, ServiceSpec } from '#proto';
+import { kindLabel } from '#spec/namespace';
 import { stackLabel } from '#spec/stack-label';
 import type { Cli } from '../cli.ts';
 import type { GlobalOptions } from '../flags/global-flags.ts';
@@ -68,10 +69,14 @@ function notesOf({ spec, observed, proposed }: Advice): readonly string[] {
     notes.push('It has reached its CPU limit, so it may need more than was measured.');
   if ((spec.task?.containers.length ?? 0) > 1)
     notes.push('The figures are for all containers of a task, but limits apply to each.');
+  if (Object.values(sidecarReservations(spec)).some((amount) => amount > 0))
+    notes.push('The reservation leaves out what its sidecars reserve for themselves.');
   const { cpu, memory } = spec.autoscale ?? {};
   if ([cpu, memory].some((one) => one?.target?.kind === 'percent'))
     notes.push('It scales by a percentage of its reservation: a new one changes the replicas.');
-  if (spec.labels[stackLabel] !== undefined)
+  if (kindLabel in spec.labels)
+    notes.push('Also set resources in its manifest, or the next deployment undoes this.');
+  else if (spec.labels[stackLabel] !== undefined)
     notes.push('Also set deploy.resources in its stack, or the next deployment undoes this.');
   return notes;
 }
@@ -80,6 +85,12 @@ const amountsOf = (resources: Resources | undefined): Amounts => ({
   cpus: (resources?.cpuNano ?? 0) / 1e9,
   memoryBytes: resources?.memoryBytes ?? 0,
 });
+
+/** What the containers that keep running reserve for themselves, on top of the service's reservation. */
+function sidecarReservations({ task }: ServiceSpec): Amounts {
+  const initContainers = task?.initContainers.filter(({ isSidecar }) => isSidecar) ?? [];
+  return amountsOf(reservationsOf(task && { ...task, initContainers, resources: undefined }));
+}
 
 function tableOf({ spec, observed }: Advice, proposed: Recommendation): readonly string[] {
   const current = spec.task?.resources;
@@ -196,7 +207,7 @@ async function adviceFor(
     const series = byId.get(id);
     if (spec === undefined || series === undefined) return [];
     const observed = observe(series, series.stepMs);
-    return [{ id, spec, observed, proposed: recommend(observed) }];
+    return [{ id, spec, observed, proposed: recommend(observed, sidecarReservations(spec)) }];
   });
 }
 

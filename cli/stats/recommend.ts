@@ -78,16 +78,20 @@ const roundedUp = ({ cpus, memoryBytes }: Amounts, min: Amounts): Amounts => ({
   memoryBytes: Math.max(min.memoryBytes, unitsIn(memoryBytes, 8 * MiB) * 8 * MiB),
 });
 
-/** Undefined if there is too little history, unless a kill shows that a limit is too low. */
-export function recommend(observed: Observed): Recommendation | undefined {
+/** Undefined if there is too little history, unless a kill shows that a limit is too low. `reserved`: by containers with resources of their own. */
+export function recommend(
+  observed: Observed,
+  reserved: Amounts = { cpus: 0, memoryBytes: 0 },
+): Recommendation | undefined {
   const { historyMs, usual, peak, oomKills, oomLimitBytes } = observed;
   if (historyMs < historyMinMs && oomLimitBytes === 0) return undefined;
   // A killed task wanted more than any sample shows. Without a limit, it was the node that ran out.
   const killedAtBytes = oomLimitBytes || peak.memoryBytes;
   const neededBytes = oomKills === 0 ? 0 : Math.max(killedAtBytes * 1.2, killedAtBytes + 100 * MiB);
   const reservations = {
-    cpus: usual.cpus * reservationMargin,
-    memoryBytes: Math.max(usual.memoryBytes * reservationMargin, neededBytes),
+    cpus: usual.cpus * reservationMargin - reserved.cpus,
+    memoryBytes:
+      Math.max(usual.memoryBytes * reservationMargin, neededBytes) - reserved.memoryBytes,
   };
   const limits = {
     cpus: peak.cpus * cpuLimitMargin,

@@ -26,6 +26,11 @@ export async function findRelease(
         `${name} is in namespace ${spec.namespace}, not in ${namespace}: the names of releases are unique in the whole cluster`,
       );
     if (spec.chart !== undefined) return { stack, spec, chart: spec.chart };
+    if (spec.namespace !== '')
+      throw new ClusterError(
+        'FAILED_PRECONDITION',
+        `stack ${name} has the objects of 'tsctl apply -f', so it cannot be a release: give the release another name, and it can still use them in namespace ${spec.namespace}`,
+      );
   } catch (error) {
     if (hasCode(error, 'NOT_FOUND')) return undefined;
     throw error;

@@ -32,7 +32,7 @@ import {
 import { createNetwork } from '../networks/write-network.ts';
 import { removeWithRevisions, reviseService } from '../objects/revisions.ts';
 import { withoutRun } from '../orchestrator/job-runs.ts';
-import { withoutSecondRun } from '../orchestrator/run-once.ts';
+import { hasFinished, withoutSecondRun } from '../orchestrator/run-once.ts';
 import { hasFailedForGood } from '../orchestrator/service-progress.ts';
 import { resumedStatus } from '../services/update-status.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
@@ -42,7 +42,7 @@ import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
-import { isRepeated, joinNamespace, requireOwnNames } from './namespaces.ts';
+import { isRepeated, isSameManifest, joinNamespace, requireOwnNames } from './namespaces.ts';
 import { attachAuthServers } from '../services/service-routes.ts';
 
 const { CREATED, UPDATED, UNCHANGED, REMOVED } = StackChangeKind;
@@ -314,6 +314,15 @@ class StackWriter {
       return UPDATED;
     }
     const { rollback } = this.#content;
+    const isSameRun = isSameManifest(old, given) && !present.isRemoving && rollback === undefined;
+    // Any other task spec would start a finished Pod again.
+    if (isSameRun && hasFinished(present, tx.tasksOfService(present.id))) {
+      const spec = { ...specAfter(tx, present, given), task: old.task };
+      if (isSame(spec, old)) return UNCHANGED;
+      const next = serviceAfter(present, { spec, imageDigests: present.imageDigests, nowMs });
+      reviseService(tx, present, withoutUnusedPorts(next), nowMs);
+      return UPDATED;
+    }
     const wanted = withForcedUpdates(
       specAfter(tx, present, rollback === undefined ? given : withCurrentLogin(given, old)),
       old,
@@ -350,7 +359,10 @@ class StackWriter {
     });
     // A new label, or another hook to wait for, is no reason to run it again.
     const bare = (one: ServiceSpec): ServiceSpec => ({ ...one, labels: {}, dependsOn: [] });
-    const isSameJob = isUnscheduledJob(spec) && !isReplacing && isSame(bare(spec), bare(old));
+    const isSameJob =
+      isUnscheduledJob(spec) &&
+      ((!isReplacing && isSame(bare(spec), bare(old))) ||
+        (isSameRun && !isSkipped(present) && !hasFailedForGood(present, [])));
     if (isSameJob && !isRepeated(spec) && !present.isRemoving && rollback === undefined) {
       reviseService(tx, present, { ...next, jobStatus: present.jobStatus }, nowMs);
       return UPDATED;

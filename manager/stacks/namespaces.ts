@@ -15,6 +15,7 @@ import {
   hookLabel,
   keyLabel,
   kindLabel,
+  manifestLabel,
   namespaceLabel,
   namespaceNetwork,
   policies,
@@ -34,6 +35,12 @@ export const isKept = ({
 /** Whether a job runs again although it has not changed. Of Kubernetes' jobs, only hooks do. */
 export const isRepeated = ({ labels }: ServiceSpec): boolean =>
   !(kindLabel in labels) || hookLabel in labels;
+
+/** Whether both come from the same manifest of a Job or Pod, so that only data or the image behind a tag can differ. */
+export const isSameManifest = (a: ServiceSpec, b: ServiceSpec): boolean =>
+  !isRepeated(b) &&
+  manifestLabel in b.labels &&
+  a.labels[manifestLabel] === b.labels[manifestLabel];
 
 /** Creates the network of the stack's namespace if it is missing. One that was created by hand may have other settings. */
 export function joinNamespace(

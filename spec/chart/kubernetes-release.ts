@@ -1,14 +1,17 @@
 /** Builds a release's stack spec from a chart that renders Kubernetes manifests. */
+import { ClusterError } from '#lib';
+import { MountKind } from '#proto';
 import type { StackSecret, StackSpec } from '#proto';
 import type { Existing } from '../kubernetes/context.ts';
 import { convertManifests } from '../kubernetes/index.ts';
 import type { ConvertedManifests, ManifestOptions } from '../kubernetes/index.ts';
 import { keepingData, withPolicies } from '../kubernetes/policies.ts';
-import { chartSwitch } from '../kubernetes/switches.ts';
 import { keyLabel, nameLabel, typeLabel } from '../namespace.ts';
 import { plainName } from '../service/settings/setting.ts';
 import { stackLabel } from '../stack-label.ts';
 import type { ChartEnvironment, Lookup } from './chart-functions-io.ts';
+import { switchFinder } from './find-switch.ts';
+import type { Renderer } from './find-switch.ts';
 import { withHooks } from './release-hooks.ts';
 import type { RenderedChart } from './render-chart.ts';
 import type { Release } from './template-data.ts';
@@ -24,6 +27,9 @@ export interface ReleaseState {
 export interface KubernetesOptions extends ChartEnvironment {
   readonly ignoresRoles?: boolean;
   readonly skipsHooks?: boolean;
+  readonly skipsCrds?: boolean;
+  /** Replaces generated passwords that cannot be kept, although stored data may depend on them. */
+  readonly regeneratesSecrets?: boolean;
   readonly awaitsHealth?: boolean;
   readonly warn: (text: string) => void;
 }
@@ -70,17 +76,16 @@ export function lookupIn({ secrets, configs }: ReleaseState, release: Release): 
   };
 }
 
-export function convertChart(
-  { documents, crds, folders }: RenderedChart,
-  options: Omit<ManifestOptions, 'switchOf'>,
+function convertChart(
+  { documents, crds }: RenderedChart,
+  options: ManifestOptions,
+  skipsCrds: boolean,
 ): ConvertedManifests {
-  const switchOf = (file: string): string | undefined => {
-    const folder = folders.findLast(({ path }) => file.startsWith(`${path}/`));
-    const source = folder?.files.get(file.slice(folder.path.length + 1));
-    return source && chartSwitch(file, decoded(source), folder?.condition);
-  };
-  const manifests = [...crds, ...documents].map(({ path, text }) => ({ file: path, text }));
-  return convertManifests(manifests, { ...options, switchOf });
+  const files = [...(skipsCrds ? [] : crds), ...documents];
+  return convertManifests(
+    files.map(({ path, text }) => ({ file: path, text })),
+    options,
+  );
 }
 
 const filesOf = ({
@@ -105,21 +110,20 @@ const settingsOf = ({ services }: StackSpec): string =>
 /**
  * Some charts make up a new password whenever they are rendered, which a second rendering reveals. The stored ones stay
  * if that cannot contradict anything else: all random values are words by themselves, and none is in a container's
- * settings. Returns the files that keep their data, as in `secret NAME`.
+ * settings. `kept`: the files that keep their data, as in `secret NAME`. `lost`: the secrets that get new data.
  */
 function generatedFiles(
   spec: StackSpec,
   state: ReleaseState,
   settled: ReadonlySet<string>,
   again: () => StackSpec,
-  warn: (text: string) => void,
-): readonly string[] {
+): { readonly kept: readonly string[]; readonly lost: readonly StackSecret[] } {
   const stored = filesOf(state);
   const files = [...filesOf(spec)].filter(([key]) => !settled.has(key));
   const changed = files.filter(
     ([key, one]) => key.startsWith('secret') && differ(one, stored.get(key)),
   );
-  if (changed.length === 0) return [];
+  if (changed.length === 0) return { kept: [], lost: [] };
   const second = again();
   const others = filesOf(second);
   const random = files.filter(([key, one]) => differ(one, others.get(key)));
@@ -131,23 +135,61 @@ function generatedFiles(
   const kept = isSafe ? words : [];
   const lost = changed
     .filter((one) => random.includes(one) && !kept.includes(one))
-    .map(([, one]) => one.spec?.labels ?? {});
-  for (const [name, keys] of Map.groupBy(lost, (labels) => labels[nameLabel]))
-    warn(
-      `Secret ${name}: the chart generates a new ${keys.map((labels) => labels[keyLabel]).join(', ')} each time: if stored data depends on it, roll back, and set it in the values`,
-    );
-  return kept.map(([key]) => key);
+    .map(([, one]) => one);
+  return { kept: kept.map(([key]) => key), lost };
 }
 
-/** `state` is undefined without a cluster. `render` renders the chart again. */
+/** The keys, as a list, by the name of their Secret. */
+const keysBySecret = (secrets: readonly StackSecret[]): readonly (readonly [string, string])[] =>
+  [...Map.groupBy(secrets, ({ spec }) => spec?.labels[nameLabel] ?? '')].map(([name, keys]) => [
+    name,
+    keys.map(({ spec }) => spec?.labels[keyLabel]).join(', '),
+  ]);
+
+/** No data depends on a certificate, its key, or the salt of a password's hash. */
+function passwordsAmong(secrets: readonly StackSecret[]): readonly StackSecret[] {
+  const certified = secrets
+    .filter(({ data }) => decoded(data).includes('-----BEGIN CERTIFICATE'))
+    .map(({ spec }) => spec?.labels[nameLabel]);
+  return secrets.filter(({ spec, data }) =>
+    decoded(data).startsWith('-----BEGIN ')
+      ? !certified.includes(spec?.labels[nameLabel])
+      : !/^(?:[^:\s]+:)?\$2[aby]\$\S+\s*$/.test(decoded(data)),
+  );
+}
+
+/** Also in claims of other stacks, in directories of the nodes, or by NFS. */
+const storesData = ({ services }: StackSpec): boolean =>
+  services
+    .flatMap(({ task }) => task?.containers ?? [])
+    .flatMap(({ mounts }) => mounts)
+    .some(
+      ({ kind, isReadOnly }) =>
+        !isReadOnly && kind !== MountKind.TMPFS && kind !== MountKind.SCRATCH,
+    );
+
+function requireSamePasswords(lost: readonly StackSecret[], stack: string, flag: string): void {
+  const names = keysBySecret(passwordsAmong(lost)).map(
+    ([name, keys]) => `${keys} of Secret ${name}`,
+  );
+  if (names.length > 0)
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `the chart generates a new ${names.join(' and ')} each time, which may lock ${stack} out of the data in its volumes: set what it has now in the values ('tsctl exec' shows it in a task), or use ${flag} if no data depends on it`,
+    );
+}
+
+/** `state` is undefined without a cluster. */
 export function kubernetesStack(
   rendered: RenderedChart,
   release: Release,
   state: ReleaseState | undefined,
-  render: () => RenderedChart,
+  renderer: Renderer,
   {
     ignoresRoles = false,
     skipsHooks = false,
+    skipsCrds = false,
+    regeneratesSecrets = false,
     awaitsHealth = false,
     nameOf = plainName,
     warn,
@@ -161,7 +203,8 @@ export function kubernetesStack(
     ignoresRoles,
     rolesFlag: nameOf('ignore-roles'),
   };
-  const converted = convertChart(rendered, { ...options, warn });
+  const switchOf = switchFinder(rendered, renderer, nameOf('skip-crds'));
+  const converted = convertChart(rendered, { ...options, switchOf, warn }, skipsCrds);
   for (const text of converted.warnings) warn(text);
   const hooks = skipsHooks ? [] : converted.hooks;
   const action = isUpgrade ? 'upgrade' : 'install';
@@ -177,9 +220,17 @@ export function kubernetesStack(
       .map(({ type, name }) => `${type} ${name}`)
       .filter((key) => stored.has(key)),
   );
-  const again = (): StackSpec => convertChart(render(), options).spec;
-  const kept = new Set([...once, ...generatedFiles(converted.spec, state, once, again, warn)]);
+  const again = (): StackSpec =>
+    convertChart(renderer.render(renderer.resolved), options, skipsCrds).spec;
+  const generated = generatedFiles(converted.spec, state, once, again);
+  const kept = new Set([...once, ...generated.kept]);
   const volumes = state.existing.volumes.filter(({ labels }) => labels[stackLabel] === stack);
+  if (!regeneratesSecrets && (volumes.length > 0 || storesData(spec)))
+    requireSamePasswords(generated.lost, stack, nameOf('regenerate-secrets'));
+  for (const [name, keys] of keysBySecret(generated.lost))
+    warn(
+      `Secret ${name}: the chart generates a new ${keys} each time: if stored data depends on it, roll back, and set it in the values`,
+    );
   if (!isUpgrade && volumes.length > 0)
     warn(
       `${leftVolumesNote(stack, volumes, state, spec)}: to start empty, uninstall it with ${nameOf('volumes')} and install it again`,

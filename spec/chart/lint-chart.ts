@@ -52,7 +52,8 @@ export async function lintChart(
     if (rendered.documents.length === 0) find('ERROR', 'templates: nothing is rendered');
     else if (needed.size === 0 && rendered.format === 'kubernetes') {
       const warn = (text: string): unknown => find('WARNING', text);
-      kubernetesStack(rendered, release, undefined, () => rendered, { ...environment, warn });
+      const render = (one: typeof resolved) => renderChart(one, release, environment);
+      kubernetesStack(rendered, release, undefined, { resolved, render }, { ...environment, warn });
     } else if (needed.size === 0) {
       // Loaded only for Compose charts, to keep the start short.
       const { stackOf } = await import('./release-spec.ts');

@@ -179,12 +179,15 @@ async function releaseStack(
 ): Promise<PreparedRelease> {
   const alone = renderedAlone(resolved, release, options);
   const state = alone?.format === 'compose' ? undefined : await options.readState?.();
-  const render = (): RenderedChart =>
-    renderChart(resolved, release, { ...options, lookup: state && lookupIn(state, release) });
-  const rendered = alone ?? render();
+  const render = (chart: ResolvedChart): RenderedChart =>
+    renderChart(chart, release, { ...options, lookup: state && lookupIn(state, release) });
+  const rendered = alone ?? render(resolved);
   const { notes } = rendered;
   if (rendered.format === 'kubernetes')
-    return { spec: kubernetesStack(rendered, release, state, render, { ...options, warn }), notes };
+    return {
+      spec: kubernetesStack(rendered, release, state, { resolved, render }, { ...options, warn }),
+      notes,
+    };
   const { spec, warnings } = await stackOf(release.name, rendered, options);
   for (const message of warnings) warn(message);
   return { spec, notes };

@@ -111,9 +111,12 @@ function checkRoles(workload: Workload, context: Context, options: ManifestOptio
   }
   const value = options.switchOf?.(bound.binding.root.at.file);
   const off = value === undefined ? 'remove the binding' : `set ${value}`;
-  const override = options.rolesFlag === undefined ? '' : `, or use ${options.rolesFlag}`;
+  const override = options.rolesFlag === undefined ? [] : [`use ${options.rolesFlag}`];
+  // The user of a chart cannot remove what no value turns off.
+  const isFixed = options.switchOf !== undefined && value === undefined && override.length > 0;
+  const ways = [...(isFixed ? [] : [off]), ...override].join(', or ');
   throw root.problem(
-    `needs the Kubernetes API, which does not exist here (${bound.binding.title} grants ${bound.grant}): if it can do without the API, ${off}${override}`,
+    `needs the Kubernetes API, which does not exist here (${bound.binding.title} grants ${bound.grant}): if it can do without the API, ${ways}`,
   );
 }
 

@@ -1,14 +1,15 @@
 /** Finds the value of a chart that turns a template off. */
 
+export const isSwitch = (path: string): boolean =>
+  /(?:^|\.)(?:create|install|enable)\w*$|Enabled?$/.test(path);
+
 /** `rbac.create` in `if and .Values.rbac.create (or ...)`: the values that the condition cannot do without. */
 function requiredValues(condition: string): readonly string[] {
   let text = condition.replaceAll(/\(\s*(\$?\.Values[\w.]+)\s*\)/g, '$1');
   if (!/^(?:and\s|\S+$)/.test(text)) return [];
   for (let before = ''; before !== text; )
     [before, text] = [text, text.replaceAll(/\([^()]*\)/g, '')];
-  return [...text.matchAll(/\.Values\.([\w.]+)/g)]
-    .map(([, path = '']) => path)
-    .filter((path) => /(?:^|\.)(?:create|install|enable)\w*$|Enabled?$/.test(path));
+  return [...text.matchAll(/\.Values\.([\w.]+)/g)].map(([, path = '']) => path).filter(isSwitch);
 }
 
 /**

@@ -1,5 +1,6 @@
 import test from 'ava';
 import {
+  ContainerSpec,
   ControlService,
   GetUsageHistoryResponse,
   ListNodesResponse,
@@ -20,8 +21,9 @@ function daemon(
   answer: (request: GetUsageHistoryRequest) => Partial<GetUsageHistoryResponse>,
   resources = ResourceRequirements.create(),
   ids: readonly string[] = ['s1'],
+  containers: readonly ContainerSpec[] = [],
 ) {
-  const spec = { ...aSpec(), task: TaskSpec.create({ resources }) };
+  const spec = { ...aSpec(), task: TaskSpec.create({ resources, containers }) };
   const services = ids.map((id) => Service.create({ id, spec }));
   const requests: GetUsageHistoryRequest[] = [];
   const fake = new FakeDaemon()
@@ -147,6 +149,21 @@ test('a recommendation shows its basis, and ends with a command for the same clu
     String.raw`tsctl --context 'Bob'\''s' service update --reserve-cpu 0.23 --limit-cpu 1.6 --reserve-memory 120m --limit-memory 304m web`,
     '',
   ]);
+});
+
+test('what a sidecar reserves for itself is not reserved twice', async (t) => {
+  const reservations = Resources.create({ cpuNano: 1e8, memoryBytes: 512 * MiB });
+  const sidecar = ContainerSpec.create({
+    resources: ResourceRequirements.create({ reservations }),
+  });
+  const { run } = daemon(() => steady(288, 288), undefined, undefined, [
+    ContainerSpec.create(),
+    sidecar,
+  ]);
+  t.regex(
+    (await run('stats', '--recommend')).out,
+    /leaves out what.*\n.* --reserve-cpu 0.13 --limit-cpu 1.6 --reserve-memory 8m --limit-memory 304m /,
+  );
 });
 
 test('a young service is judged by its fine steps, and needs a minute', async (t) => {

@@ -144,6 +144,15 @@ test('a Secret may come from another stack of the namespace, or from secret crea
   await apply('secret.yaml', 'keys', 'one');
   await apply('app.yaml', 'first', 'one');
   t.is(await secretOf('first'), 'keys_shared.password');
+  writeFileSync(at('secret.yaml'), object('Secret', 'shared', 'stringData: {password: two}'));
+  t.regex(
+    (await apply('secret.yaml', 'keys', 'one')).stderr,
+    /first_app keeps the earlier data of secret keys_shared\.password: deploy stack first again/,
+  );
+  t.regex(
+    (await lab.tryTsctl(['chart', 'install', 'keys', at('.')])).stderr,
+    /stack keys has the objects of 'tsctl apply -f'.*another name/,
+  );
   // Its name would fit, but it belongs to a stack that has nothing to do with the namespace.
   await lab.tsctl([
     'secret',
@@ -232,9 +241,57 @@ test('generated passwords survive an upgrade, a failed lookup and a new installa
     join(chart, 'templates/url.yaml'),
     deployment('other', 'args: ["{{ randAlpha 9 }}"]'),
   );
+  const refused = await lab.tryTsctl(upgrade);
+  t.is(refused.code, 1);
+  t.regex(refused.stderr, /new password of Secret naive.*in the values.*--regenerate-secrets/);
+  t.deepEqual(await secretsOf('pg'), first);
   t.regex(
-    (await lab.tryTsctl([...upgrade, '--dry-run'])).stderr,
+    (await lab.tryTsctl([...upgrade, '--dry-run', '--regenerate-secrets'])).stderr,
     /Secret naive: the chart generates a new password/,
+  );
+  t.regex(await lab.tsctl(['chart', 'ls']), /APP VERSION +NAMESPACE\n(?:.*\n)*pg .* data\n/);
+  t.regex(await lab.tsctl(['chart', 'ls', '--format', 'json']), /"namespace": ?"data"/);
+});
+
+test('new data in a Secret runs no finished Job or Pod again, but a new manifest does', async (t) => {
+  const pod = (image: string): string =>
+    `{restartPolicy: Never, containers: [{name: main, image: "${image}", envFrom: [{secretRef: {name: key} }]}]}`;
+  const seed = (tag: number): string =>
+    object('Job', 'seed', `spec: {template: {spec: ${pod(`seed-job:${tag}`)} } }`) +
+    object('Pod', 'once', `spec: ${pod(`seed-job-pod:${tag}`)}`);
+  const at = filesOf(t, {
+    'one.yaml': seed(1) + object('Secret', 'key', 'stringData: {A: one}'),
+    'key.yaml': object('Secret', 'key', 'stringData: {A: two, B: new}'),
+    'two.yaml': seed(2),
+  });
+  const runsAfter = async (file: string): Promise<number> => {
+    await lab.tsctl(['apply', '-q', '-f', at(file), '-n', 'seed']);
+    await poll('finished', async () =>
+      /Complete/.test((await lab.tsctl(['service', 'ps', 'seed_once'])).split('\n')[1] ?? ''),
+    );
+    return started.filter((one) => one.startsWith('seed-job')).length;
+  };
+  t.is(await runsAfter('one.yaml'), 2);
+  t.is(await runsAfter('key.yaml'), 2);
+  t.is((await specsOf('seed'))['seed_seed']?.task?.containers[0]?.secrets.length, 2);
+  t.is(await runsAfter('two.yaml'), 4);
+});
+
+test('a node port that the cluster chose is not moved in silence', async (t) => {
+  const front = (app: string): string =>
+    object('Service', 'w', `spec: {type: NodePort, selector: {app: ${app}}, ports: [{port: 80}]}`);
+  const at = filesOf(t, {
+    'blue.yaml': deployment('blue') + deployment('green') + front('blue'),
+    'green.yaml': front('green'),
+  });
+  const apply = (file: string) => lab.tryTsctl(['apply', '-d', '-f', at(file), '-n', 'two-tone']);
+  t.like(await apply('blue.yaml'), { stderr: '' });
+  await poll('a port', async () =>
+    /:300\d\d/.test(await lab.tsctl(['stack', 'services', 'two-tone'])),
+  );
+  t.regex(
+    (await apply('green.yaml')).stderr,
+    /port (300\d\d) of two-tone_blue is closed, and two-tone_green gets another.*nodePort: \1/,
   );
 });
 

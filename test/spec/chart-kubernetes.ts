@@ -379,3 +379,20 @@ test('the quick reader of values agrees with the YAML library, or leaves the tex
   for (const text of read) t.deepEqual(readPlainValues(text), parseYaml(text)[0]?.toJS(), text);
   t.true(read.includes('a: yes\n') && read.includes('a: 010\n'));
 });
+
+test('a refusal names a switch that only rendering reveals, and --skip-crds', async (t) => {
+  const named = (kind: string): string => object(kind, 'metadata: {name: a}\n');
+  const { chart } = chartFolder(t, 'web', {
+    'values.yaml': 'server: {enabled: true, peers: {enabled: "-"}, ui: {enabled: true}}',
+    'templates/_on.tpl':
+      '{{ define "on" }}{{ if and .Values.server.enabled .Values.server.peers.enabled }}y{{ end }}{{ end }}',
+    'templates/server-endpoints.yaml': `{{ if include "on" . }}\n${named('Endpoints')}{{ end }}`,
+    'templates/server.yaml': `{{ if .Values.server.enabled }}\n${named('ConfigMap')}{{ end }}`,
+    'crds/a.yaml': named('CustomResourceDefinition'),
+  });
+  const lint = (...flags: string[]) => tsctl(new FakeDaemon(), ['chart', 'lint', chart, ...flags]);
+  const { out } = await lint();
+  t.regex(out, /Endpoints\/a: .*; server\.peers\.enabled=false turns this object off/);
+  t.regex(out, /CustomResourceDefinition\/a: .*; --skip-crds turns this object off/);
+  t.like(await lint('--skip-crds', '--set', 'server.peers.enabled=false'), { code: 0 });
+});

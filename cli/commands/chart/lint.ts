@@ -11,6 +11,7 @@ import { resolve } from 'node:path';
 interface Options extends Omit<SourceFlags, 'version'>, ValueFlags {
   readonly namespace?: string;
   readonly ignoreRoles?: boolean;
+  readonly skipCrds?: boolean;
   readonly strict?: boolean;
   readonly quiet?: boolean;
 }
@@ -21,6 +22,7 @@ export const command: CommandModule = {
       .argument('<CHART...>', 'chart directories or archives')
       .option('-n, --namespace <name>', 'namespace to render the charts for')
       .option('--ignore-roles', ignoreRolesHelp)
+      .option('--skip-crds', "leave out the files in the chart's crds directory")
       .option('--strict', 'also fail on warnings')
       .option('--quiet', 'only print warnings and errors');
     addValueFlags(command);
@@ -34,6 +36,7 @@ export const command: CommandModule = {
           ...chartEnvironment,
           namespace: options.namespace,
           ignoresRoles: options.ignoreRoles === true,
+          skipsCrds: options.skipCrds === true,
         });
         const isBad = found.some(
           ({ severity }) =>

@@ -16,7 +16,7 @@ import {
   StartStackResponse,
   StopStackResponse,
 } from '#proto';
-import type { Route, Service, StackRevision } from '#proto';
+import type { Service, StackRevision } from '#proto';
 import { checkedStack } from '#spec/validation';
 import { unresolvedWarning } from '../../images/index.ts';
 import {
@@ -24,10 +24,12 @@ import {
   deployStack,
   findStackRevision,
   manifestSecrets,
+  movedPortWarnings,
   requestRunState,
   servicesOfStack,
   stackImagesToResolve,
   stackRevisions,
+  staleFileWarnings,
   withKeptFiles,
 } from '../../stacks/index.ts';
 import { isOversize } from '../../store/write-queue.ts';
@@ -117,10 +119,10 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       // Write nothing if the client has cancelled the call in the meantime.
       signal.throwIfAborted();
       const deployment = { ...request, spec, found: digests, hasBaseline: true };
-      let routesBefore: readonly Route[] = [];
+      let before: readonly Service[] = [];
       const write = () =>
         store.update((tx) => {
-          routesBefore = servicesOfStack(tx, name).flatMap(routesOf);
+          before = servicesOfStack(tx, name);
           return deployStack(tx, deployment, { random, nowMs: clock.now() });
         });
       const result = await write().catch((error: unknown) => {
@@ -139,7 +141,12 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [
-          ...lostGuardWarnings(routesBefore, servicesOfStack(tx, name).flatMap(routesOf)),
+          ...lostGuardWarnings(
+            before.flatMap(routesOf),
+            servicesOfStack(tx, name).flatMap(routesOf),
+          ),
+          ...movedPortWarnings(before, spec),
+          ...staleFileWarnings(tx, name, changes),
           ...services.flatMap((service) =>
             serviceWarnings(tx, service).map((text) => `${service.spec?.name ?? ''}: ${text}`),
           ),

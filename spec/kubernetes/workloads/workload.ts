@@ -1,12 +1,14 @@
 /** Converts an object that runs pods to a service. */
+import { sha256 } from '@noble/hashes/sha2.js';
 import { EndpointSpec, GlobalMode, ReplicatedMode, ServiceSpec, StartOrder } from '#proto';
 import { writtenMountsOf } from '#proto';
 import { limits } from '../../limits.ts';
-import { kindLabel } from '../../namespace.ts';
+import { kindLabel, manifestLabel } from '../../namespace.ts';
 import type { Context, KubernetesObject, Workload } from '../context.ts';
 import type { PodScope } from '../pod/scope.ts';
 import { convertPod } from '../pod/task.ts';
 import type { ConvertedPod } from '../pod/task.ts';
+import { jsonOf } from '../read/documents.ts';
 import type { Field } from '../read/field.ts';
 import type { Claim, Claims } from '../storage/claims.ts';
 import { partLabels, shortened } from '../storage/part-names.ts';
@@ -114,6 +116,16 @@ function settingsOf(outline: Outline, converted: ConvertedPod): Partial<ServiceS
   };
 }
 
+/** Whatever the order of its keys. */
+function digestOf({ node }: Field): string {
+  const sorted = (_: string, value: unknown): unknown =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : value;
+  const text = JSON.stringify(node && jsonOf(node), sorted);
+  return sha256(new TextEncoder().encode(text)).toHex().slice(0, 16);
+}
+
 export function workloadOf(
   outline: Outline,
   shared: Pick<PodScope, 'context' | 'data' | 'claims' | 'allLabels'>,
@@ -128,9 +140,10 @@ export function workloadOf(
   const subdomain = isSet ? (spec.get('serviceName').text() ?? '') : own;
   const converted = convertPod({ ...shared, ...outline, isIndexed, subdomain });
   const { ports, hostPorts } = converted;
+  const digest = kind === 'Job' || kind === 'Pod' ? { [manifestLabel]: digestOf(spec) } : {};
   const service = ServiceSpec.create({
     name: serviceNameOf(shared.context, object),
-    labels: partLabels(shared.context, name, { ...labels, [kindLabel]: kind }),
+    labels: partLabels(shared.context, name, { ...labels, ...digest, [kindLabel]: kind }),
     endpoint: hostPorts.length === 0 ? undefined : EndpointSpec.create({ ports: hostPorts }),
     ...settingsOf(outline, converted),
   });

@@ -1,0 +1,62 @@
+/** Effects of a deployment that its list of changes does not show. */
+import { StackChangeKind } from '#proto';
+import type { PortConfig, Service, StackChange, StackSpec } from '#proto';
+import { stackLabel } from '#scheduler';
+import { servicesWith, userOf } from '../secrets/file-users.ts';
+import type { ReadTransaction } from '../store/types.ts';
+
+const warningsMax = 10;
+
+/** A deployment changes only its own services. */
+export function staleFileWarnings(
+  tx: ReadTransaction,
+  stack: string,
+  changes: readonly StackChange[],
+): readonly string[] {
+  const lines = changes.flatMap(({ kind, type, name }) => {
+    if (kind !== StackChangeKind.UPDATED || (type !== 'secret' && type !== 'config')) return [];
+    const current = tx.byName(type, name)?.revision;
+    return servicesWith(tx, type, name).flatMap((service) => {
+      const owner = service.spec?.labels[stackLabel];
+      const { serviceName, revision } = userOf(tx, type, name, service);
+      if (owner === stack || service.isRemoving || revision === current) return [];
+      const remedy =
+        owner === undefined
+          ? `remove and add the ${type} with 'tsctl service update'`
+          : `deploy stack ${owner} again`;
+      return `service ${serviceName} keeps the earlier data of ${type} ${name}: ${remedy}`;
+    });
+  });
+  return lines.length > warningsMax
+    ? [...lines.slice(0, warningsMax), `and ${lines.length - warningsMax} more like these`]
+    : lines;
+}
+
+const chosenPortsOf = ({ spec }: Pick<Service, 'spec'>): readonly PortConfig[] =>
+  spec?.endpoint?.ports.filter(({ publishedPort }) => publishedPort === 0) ?? [];
+
+const hasChosen = (service: Pick<Service, 'spec'>, port: PortConfig): boolean =>
+  chosenPortsOf(service).some(
+    ({ targetPort, protocol }) => targetPort === port.targetPort && protocol === port.protocol,
+  );
+
+/** In Kubernetes a node port stays with its Service, and here with a port of the workload. `before`: the stack's services. */
+export function movedPortWarnings(
+  before: readonly Service[],
+  { namespace, services }: StackSpec,
+): readonly string[] {
+  if (namespace === '') return [];
+  const added = services.flatMap((spec) => {
+    const old = before.find((one) => one.spec?.name === spec.name);
+    const ports = chosenPortsOf({ spec }).filter((port) => !(old && hasChosen(old, port)));
+    return ports.map((port) => ({ service: spec.name, port }));
+  });
+  return before.flatMap((old) => {
+    const spec = services.find(({ name }) => name === old.spec?.name);
+    return (old.endpoint?.ports ?? []).flatMap((port) => {
+      const heir = added.find((one) => one.port.name === port.name)?.service;
+      if (heir === undefined || !hasChosen(old, port) || hasChosen({ spec }, port)) return [];
+      return `port ${port.publishedPort} of ${old.spec?.name} is closed, and ${heir} gets another: to keep it, set nodePort: ${port.publishedPort} in the Service`;
+    });
+  });
+}
