@@ -1,8 +1,10 @@
 /** `docker create`: stores a job that does not run yet. */
 import { clusterImages, imagesNamed } from '#client/images/cluster-images';
+import { listNodes } from '#client/lists';
 import { hasCode } from '#lib';
 import { ControlService, LocalService, MountKind, Placement, TaskSpec } from '#proto';
-import type { ServiceSpec } from '#proto';
+import { Availability } from '#proto';
+import type { Node, ServiceSpec } from '#proto';
 import { checkedServiceSpec } from '#spec/validation';
 import {
   badRequest,
@@ -24,34 +26,86 @@ import { containerIdOf } from './ids.ts';
 import { asService, jobSpec } from './job-spec.ts';
 
 /** Whether it uses something of its host, which for Docker's clients is the one that they are connected to. */
-async function needsThisNode({ connection }: DockerRequest, spec: ServiceSpec): Promise<boolean> {
-  const { containers: [main] = [], networks = [] } = spec.task ?? {};
+function needsThisNode({ task, endpoint }: ServiceSpec): boolean {
+  const { containers: [main] = [], networks = [] } = task ?? {};
   const { mounts = [], devices = [] } = main ?? {};
-  if (spec.endpoint !== undefined || devices.length > 0) return true;
-  if (networks.some(({ network }) => network === 'host')) return true;
-  for (const { kind, source: ref } of mounts) {
-    if (kind === MountKind.BIND) return true;
+  return (
+    endpoint !== undefined ||
+    devices.length > 0 ||
+    networks.some(({ network }) => network === 'host') ||
+    mounts.some(({ kind }) => kind === MountKind.BIND)
+  );
+}
+
+async function localVolumesOf({ connection }: DockerRequest, { task }: ServiceSpec) {
+  const names: string[] = [];
+  for (const { kind, source: ref } of task?.containers[0]?.mounts ?? []) {
     if (kind !== MountKind.VOLUME || ref === '') continue;
     const found = await ifFound(connection.call(ControlService.getVolume, { ref }));
-    if (found?.volume?.spec?.name !== ref) return true;
+    if (found?.volume?.spec?.name !== ref) names.push(ref);
   }
-  return false;
+  return names;
+}
+
+const hostOf = ({ description, id }: Node): string => description?.hostname || id;
+
+/** `docker volume ls` lists the volumes of all nodes, so a name must not lead to a new, empty one on this node. */
+function nodeWith(
+  volumes: readonly string[],
+  nodes: readonly Node[],
+  ownId: string,
+  isBound: boolean,
+): string {
+  const has = (node: Node, name: string): boolean =>
+    node.description?.volumes.includes(name) === true;
+  const existing = volumes.filter((name) => nodes.some((node) => has(node, name)));
+  const fitting = nodes.filter((node) => existing.every((name) => has(node, name)));
+  if (existing.length === 0 || fitting.some(({ id }) => id === ownId)) return ownId;
+  const [only, other] = fitting;
+  if (only !== undefined && other === undefined && !isBound) return only.id;
+  const places = existing.map(
+    (name) =>
+      `volume ${name} is on ${nodes
+        .filter((node) => has(node, name))
+        .slice(0, 5)
+        .map(hostOf)
+        .join(', ')}`,
+  );
+  const reason = isBound
+    ? "the container's ports, bind mounts or devices are on this node"
+    : 'no single node follows from that';
+  throw conflict(
+    `${places.join('; ')}, and ${reason}: use 'tsctl run --constraint node.hostname==NODE', or 'tsctl volume convert'`,
+  );
+}
+
+/** Undefined if any node will do. */
+async function nodeIdFor(request: DockerRequest, spec: ServiceSpec): Promise<string | undefined> {
+  const { connection } = request;
+  const [isBound, volumes] = [needsThisNode(spec), await localVolumesOf(request, spec)];
+  if (!isBound && volumes.length === 0) return undefined;
+  const info = await unlessRefused(connection.call(LocalService.info));
+  if (info === undefined)
+    throw unsupported(
+      "a host's ports and volumes through this socket",
+      "use 'docker service create'",
+    );
+  const nodes = (await unlessRefused(listNodes(connection))) ?? [];
+  const nodeId = nodeWith(volumes, nodes, info.nodeId, isBound);
+  const node = nodes.find(({ id }) => id === nodeId);
+  if (node?.spec !== undefined && node.spec.availability !== Availability.ACTIVE)
+    throw conflict(
+      `the container needs the ports, mounts or devices of node ${hostOf(node)}, which takes no tasks: run 'docker node update --availability active ${hostOf(node)}' first`,
+    );
+  return nodeId;
 }
 
 async function placed(request: DockerRequest, spec: ServiceSpec): Promise<ServiceSpec> {
   const [os = '', architecture = '', variant] = request.query.text('platform').split('/');
   if (variant !== undefined) throw badRequest('invalid platform: use OS/ARCHITECTURE');
   const platforms = os === '' ? [] : [{ os, architecture }];
-  const constraints: string[] = [];
-  if (await needsThisNode(request, spec)) {
-    const info = await unlessRefused(request.connection.call(LocalService.info));
-    if (info === undefined)
-      throw unsupported(
-        "a host's ports and volumes through this socket",
-        "use 'docker service create'",
-      );
-    constraints.push(`node.id==${info.nodeId}`);
-  }
+  const nodeId = await nodeIdFor(request, spec);
+  const constraints = nodeId === undefined ? [] : [`node.id==${nodeId}`];
   if (platforms.length + constraints.length === 0) return spec;
   const placement = Placement.create({ platforms, constraints });
   return { ...spec, task: TaskSpec.create({ ...spec.task, placement }) };

@@ -10,9 +10,9 @@ let docker: DockerClients;
 
 test.before(async (t) => {
   t.timeout(300_000);
-  lab = await SimulatedLab.up(1);
+  lab = await SimulatedLab.up(2);
   docker = dockerOf(lab.daemon('host1'));
-  await until('GET /nodes', /"ready"/);
+  await until('GET /nodes', /"ready".*"ready"/);
 });
 
 test.after.always(() => lab.close());
@@ -111,4 +111,19 @@ test.serial("a task's socket is a mount, which can be kept, moved and removed", 
   const removed = await update();
   t.regex(removed, /no longer has its Docker socket/);
   t.notRegex(removed, /"dockerSocket"/);
+});
+
+test.serial('a container runs where its local volume is, or is refused', async (t) => {
+  const create = (name: string, ...Binds: string[]): Promise<string> =>
+    textOf(`POST /containers/create?name=${name}`, { Image: 'web:1', HostConfig: { Binds } });
+  await tsctl(
+    'service create -d --name pg --constraint node.hostname==host2 --mount type=volume,source=pgdata,target=/d web:1',
+  );
+  await until('GET /volumes', /pgdata/);
+  t.regex(await create('both', 'pgdata:/d', '/tmp:/backup'), /volume pgdata is on host2/);
+  await create('backup', 'pgdata:/d:ro', 'fresh:/new');
+  t.is(await textOf('POST /containers/backup/start'), '');
+  t.is(lab.runningOf('backup')[0]?.host, 'host2');
+  await tsctl('node update --availability drain host1');
+  t.regex(await create('drained', '/tmp:/t'), /host1.*--availability active/);
 });
