@@ -22,12 +22,27 @@ export async function ifFound<T>(call: Promise<T>): Promise<T | undefined> {
   }
 }
 
+/** Whole ids by the short ids of earlier lists, so that a command with a short id need not list all tasks. Only a hint. */
+const wholeIds = new Map<string, string>();
+const wholeIdsMax = 10_000;
+
+function rememberIds(containers: readonly Container[]): void {
+  if (wholeIds.size + containers.length > wholeIdsMax) wholeIds.clear();
+  if (containers.length > wholeIdsMax) return;
+  for (const { id } of containers) {
+    const short = id.slice(0, 12);
+    wholeIds.set(short, (wholeIds.get(short) ?? id) === id ? id : 'ambiguous');
+  }
+}
+
 export async function listContainers({ connection }: Caller): Promise<readonly Container[]> {
   const [{ services }, tasks] = await Promise.all([
     listServices(connection),
     listTasks(connection, { includeHistory: true }),
   ]);
-  return containersOf(services, tasks);
+  const containers = containersOf(services, tasks);
+  rememberIds(containers);
+  return containers;
 }
 
 /** `ref`: the whole id or name. */
@@ -72,6 +87,9 @@ async function lookUp(caller: Caller, ref: string): Promise<Container | undefine
   });
   if (named?.name === ref) return named;
   if (!/^[0-9a-f]+$/.test(ref)) return undefined;
+  const whole = wholeIds.get(ref) ?? '';
+  const hinted = objectIdOf(whole) === undefined ? undefined : await lookUp(caller, whole);
+  if (hinted?.id === whole) return hinted;
   const matches = (await listContainers(caller)).filter((one) => one.id.startsWith(ref));
   if (matches.length > 1) throw badRequest(`multiple IDs found with provided prefix: ${ref}`);
   return matches[0];
