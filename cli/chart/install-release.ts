@@ -120,6 +120,8 @@ export async function installRelease(
   const isDetached = flags.detach === true;
   const isQuiet = flags.quiet === true;
   await deployStack(cli, connection, spec, { ...settings, isDetached, isQuiet });
+  // After Ctrl-C, nobody knows yet how it ends.
+  if (cli.signal.aborted) return;
   const done = `${isUpgrade ? 'upgraded' : 'installed'}${isDetached ? ' in the background' : ''}`;
   const what = `${chart.metadata.name} ${chart.metadata.version}`;
   cli.terminal.out(`Release ${name} is ${done}: ${what}\n`);

@@ -14,7 +14,9 @@ import { convertManifests, splitManifests } from '#spec/kubernetes/index';
 import type { Manifest } from '#spec/kubernetes/index';
 import { keepingData, withPolicies } from '#spec/kubernetes/policies';
 import { limits } from '#spec/limits';
-import { appliedLabel, kindLabel, nameLabel } from '#spec/namespace';
+import { appliedLabel, keyLabel, kindLabel, nameLabel } from '#spec/namespace';
+import { stackLabel } from '#spec/stack-label';
+import type { ReleaseState } from '#spec/chart/kubernetes-release';
 import { withHooks } from '#spec/chart/release-hooks';
 import { warner } from '../cli.ts';
 import type { Cli } from '../cli.ts';
@@ -64,6 +66,28 @@ function appliedIn(stack: string, secrets: readonly StackSecret[]): Applied {
       `the record of what was applied to stack ${stack} is missing or damaged: apply all of its files with --prune`,
     );
   }
+}
+
+/** An earlier object without the keys that were removed by hand since. Undefined if nothing of it is left. */
+function remainderOf(title: string, value: unknown, stack: string, state: ReleaseState): unknown {
+  const [kind = '', name] = title.split('/');
+  const { secrets, configs, volumes } = state.existing;
+  const parts = { Secret: secrets, ConfigMap: configs, PersistentVolumeClaim: volumes }[kind]
+    ?.map(({ labels }) => labels)
+    .filter((labels) => labels[stackLabel] === stack && labels[nameLabel] === name);
+  if (parts === undefined) return value;
+  if (kind === 'PersistentVolumeClaim') return parts.length > 0 ? value : undefined;
+  const object = value as Readonly<Record<string, object | null>>;
+  const fields = ['data', 'stringData', 'binaryData'].filter(
+    (field) => Object.keys(object[field] ?? {}).length > 0,
+  );
+  if (fields.length > 0 && parts.length === 0) return undefined;
+  const left = fields.map((field) => {
+    const entries = Object.entries(object[field] ?? {});
+    const kept = entries.filter(([key]) => parts.some((labels) => labels[keyLabel] === key));
+    return [field, Object.fromEntries(kept)];
+  });
+  return { ...object, ...Object.fromEntries(left) };
 }
 
 /** The namespace of the flag, or else the one that the objects name. */
@@ -129,7 +153,10 @@ export async function appliedStack(
   // Workloads that were removed since, by hand or after their time to live, do not come back.
   const gone = current?.spec?.services.filter(({ name }) => !running.has(name)).map(titleOf) ?? [];
   const earlier = new Map(
-    Object.entries(before.objects).filter(([title]) => !(title in given) && !gone.includes(title)),
+    Object.entries(before.objects)
+      .filter(([title]) => !(title in given) && !gone.includes(title))
+      .map(([title, value]) => [title, remainderOf(title, value, stack, state)] as const)
+      .filter(([, value]) => value !== undefined),
   );
   const ignoresRoles = before.ignoresRoles || flags.ignoreRoles === true;
   const texts = [...earlier.values()].map((value) => ({

@@ -11,6 +11,8 @@ import { withSpec } from '../services/next-service.ts';
 import { requirePasswords } from '../ingress/passwords.ts';
 import { servicesWithRouteSecret } from '../ingress/routes.ts';
 import { isSame } from '../tasks/task-comparer.ts';
+import { kindLabel } from '#spec/namespace';
+import { hasFinished } from '../orchestrator/run-once.ts';
 
 /** Secrets and configs have the same fields. */
 export type File = Secret & Config;
@@ -129,6 +131,8 @@ export function rotateFile(
 export function useRevision(tx: WriteTransaction, kind: FileKind, id: string, file: File): void {
   const service = tx.get('service', id);
   if (service?.spec === undefined || service.isRemoving) return;
+  // A finished Pod would start again.
+  if (kindLabel in service.spec.labels && hasFinished(service, tx.tasksOfService(id))) return;
   // Rotated again in the meantime.
   if (tx.get(kind, file.id)?.isReplaced !== false) return;
   const spec = withRevision(kind, service.spec, file);

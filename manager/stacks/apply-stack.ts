@@ -441,11 +441,14 @@ export function startRemoval(tx: WriteTransaction, service: Service): void {
   });
 }
 
-/** For plans: removes the services that the leader would remove at the end of a deployment with these changes. */
+/** For plans: removes the objects that the leader would remove at the end of a deployment with these changes. */
 export function removeListed(tx: WriteTransaction, changes: readonly StackChange[]): void {
   for (const { kind, type, name } of changes) {
     const service = type === 'service' && kind === REMOVED ? tx.serviceByName(name) : undefined;
     if (service !== undefined && !service.isRemoving) startRemoval(tx, service);
+    if (kind !== REMOVED || (type !== 'secret' && type !== 'config')) continue;
+    const file = tx.byName(type, name);
+    if (file !== undefined) tx.update(type, { ...file, isReplaced: true });
   }
 }
 

@@ -3,6 +3,8 @@ import type { Ms } from '#lib';
 import {
   MountKind,
   ServiceSpec,
+  StackChange,
+  StackChangeKind,
   StackDeployment,
   StackSpec,
   StackState,
@@ -11,12 +13,13 @@ import {
 import type { Config, Network, Secret, Service, Stack, StackRevision, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { FileKind } from '../objects/refs.ts';
+import { servicesWith } from '../secrets/file-users.ts';
 import { filesOfSpec } from '../store/file-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { servicesMounting } from '../volumes/service-volumes.ts';
 import { servicesOfStack, startRemoval } from './apply-stack.ts';
 import { leftServices, stackRevisions } from './stack-revisions.ts';
-import { policies, policyLabel } from '#spec/namespace';
+import { keyLabel, policies, policyLabel } from '#spec/namespace';
 import { isHandMadeNamespace, isKept, networksOfNamespaces } from './namespaces.ts';
 import { servicesWithRouteSecret } from '../ingress/routes.ts';
 
@@ -237,6 +240,30 @@ const isOutliving = (service: Service, stack: string): boolean =>
 
 const filesOfStack = (tx: ReadTransaction, kind: FileKind, stack: string): (Secret | Config)[] =>
   [...tx.list(kind)].filter((file) => !file.isReplaced && isOfStack(file, stack));
+
+/** The keys of Secrets and ConfigMaps that pruning will remove once `spec` is deployed. `left`: the services that go too. */
+export function prunedFiles(
+  tx: ReadTransaction,
+  spec: StackSpec,
+  left: readonly string[],
+): readonly StackChange[] {
+  if (spec.namespace === '') return [];
+  const wanted = namesIn([spec]);
+  const stays = stayingFiles(tx, spec.name, false);
+  const backups = backupsBySecret(tx, spec.name, false);
+  return (['secret', 'config'] as const).flatMap((type) =>
+    filesOfStack(tx, type, spec.name).flatMap((file) => {
+      const { name = '', labels = {} } = file.spec ?? {};
+      if (!(keyLabel in labels) || wanted.get(`${type}s`)?.has(name) || stays(file)) return [];
+      const isUsed =
+        (type === 'secret' && backups.has(name.toLowerCase())) ||
+        servicesWith(tx, type, name).some(
+          (one) => !one.isRemoving && !left.includes(one.spec?.name ?? ''),
+        );
+      return isUsed ? [] : StackChange.create({ kind: StackChangeKind.REMOVED, type, name });
+    }),
+  );
+}
 
 const keptLine = (type: string, { spec }: Service | Secret | Config | Volume): string =>
   `${type} ${spec?.name ?? ''} stays, because it has ${policyLabel}=keep: 'tsctl ${type} rm ${spec?.name ?? ''}' removes it`;

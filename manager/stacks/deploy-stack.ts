@@ -29,8 +29,8 @@ import { sharedVolumesIn, unsharedMountsOf } from '../volumes/sole-writer.ts';
 import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { recordBaseline } from './baseline.ts';
-import { leftByRollback } from './clean-stack.ts';
-import { prunableIn } from './namespaces.ts';
+import { leftByRollback, prunedFiles } from './clean-stack.ts';
+import { prunableIn, requireSameClaims } from './namespaces.ts';
 import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
 import { serviceDigests } from './stack-images.ts';
 import { addRevision, findStackRevision, isSameContent } from './stack-revisions.ts';
@@ -197,6 +197,7 @@ export function deployStack(
       !isRemoving && !removed.has(name) && !spec.services.some((one) => one.name === name),
   );
   requireNoRenamedWriter(tx, spec.services, staying, base !== undefined);
+  requireSameClaims(tx, spec);
   const baselineNow = recordBaseline(tx, spec.name, [spec]);
   const applied = applyStack(
     tx,
@@ -230,6 +231,7 @@ export function deployStack(
     ...(isPruning ? leftNames : []).map((name) =>
       StackChange.create({ kind: StackChangeKind.REMOVED, type: 'service', name }),
     ),
+    ...(isPruning ? prunedFiles(tx, spec, leftNames) : []),
   ];
   if (known !== undefined && isUnchanged && runStateOf(known) === StackRunState.STARTED) {
     const isDone = known.status?.state === StackState.DEPLOYED;

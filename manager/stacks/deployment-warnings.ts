@@ -1,7 +1,8 @@
 /** Effects of a deployment that its list of changes does not show. */
 import { StackChangeKind } from '#proto';
-import type { PortConfig, Service, StackChange, StackSpec } from '#proto';
+import type { PortConfig, Service, ServiceSpec, StackChange, StackSpec } from '#proto';
 import { stackLabel } from '#scheduler';
+import { kindLabel, nameLabel } from '#spec/namespace';
 import { servicesWith, userOf } from '../secrets/file-users.ts';
 import type { ReadTransaction } from '../store/types.ts';
 
@@ -58,5 +59,22 @@ export function movedPortWarnings(
       if (heir === undefined || !hasChosen(old, port) || hasChosen({ spec }, port)) return [];
       return `port ${port.publishedPort} of ${old.spec?.name} is closed, and ${heir} gets another: to keep it, set nodePort: ${port.publishedPort} in the Service`;
     });
+  });
+}
+
+const titleOf = (spec: ServiceSpec | undefined): string =>
+  `${spec?.labels[kindLabel]}/${spec?.labels[nameLabel]}`;
+
+/** Of two workloads with one name, the kind decides which has the plain name of the service. */
+export function renamedWarnings(
+  before: readonly Service[],
+  { namespace, services }: StackSpec,
+): readonly string[] {
+  return (namespace === '' ? [] : before).flatMap(({ spec: old, isRemoving }) => {
+    const heir = services.find(({ name }) => name === old?.name);
+    if (isRemoving || heir === undefined || titleOf(heir) === titleOf(old)) return [];
+    const moved = services.find((one) => titleOf(one) === titleOf(old));
+    if (moved === undefined) return [];
+    return `service ${heir.name} now runs ${titleOf(heir)}, and ${titleOf(old)} starts again as ${moved.name}`;
   });
 }

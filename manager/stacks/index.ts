@@ -8,4 +8,4 @@ export { stackImagesToResolve } from './stack-images.ts';
 export { StackLoop } from './stack-loop.ts';
 export { contentOf, findStackRevision, stackRevisions } from './stack-revisions.ts';
 export { requestRunState } from './stop-stack.ts';
-export { movedPortWarnings, staleFileWarnings } from './deployment-warnings.ts';
+export { movedPortWarnings, renamedWarnings, staleFileWarnings } from './deployment-warnings.ts';

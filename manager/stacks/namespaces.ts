@@ -1,6 +1,7 @@
 /** What is special about stacks that were made from Kubernetes manifests. */
 import { ClusterError, hasCode } from '#lib';
 import {
+  MountKind,
   NetworkSpec,
   StackChange,
   StackChangeKind,
@@ -8,7 +9,7 @@ import {
   StackSpec,
   hiddenName,
 } from '#proto';
-import type { Network, SecretSpec, Service, ServiceSpec, Stack } from '#proto';
+import type { Mount, Network, SecretSpec, Service, ServiceSpec, Stack } from '#proto';
 import { stackLabel } from '#scheduler';
 import {
   appliedLabel,
@@ -96,6 +97,33 @@ export function requireOwnNames(
       'ALREADY_EXISTS',
       `namespace ${namespace} already has a Service ${taken}, of service ${tx.get('service', id)?.spec?.name ?? hiddenName}: rename one of them, or choose another --namespace`,
     );
+  }
+}
+
+const claimsOf = (spec: ServiceSpec | undefined): readonly Mount[] =>
+  [...(spec?.task?.containers ?? []), ...(spec?.task?.initContainers ?? [])]
+    .flatMap(({ mounts }) => mounts)
+    .filter(({ kind }) => kind === MountKind.CLUSTER);
+
+/** FAILED_PRECONDITION if a StatefulSet loses a claim template, or gets one in place of a claim. Kubernetes refuses both. */
+export function requireSameClaims(tx: ReadTransaction, { services, volumes }: StackSpec): void {
+  const index = '{{.Task.Index}}';
+  for (const spec of services.filter(({ labels }) => labels[kindLabel] === 'StatefulSet')) {
+    const present = tx.serviceByName(spec.name);
+    if (present?.isRemoving !== false || present.spec?.labels[kindLabel] !== 'StatefulSet')
+      continue;
+    const claims = claimsOf(spec);
+    for (const { source, target } of claimsOf(present.spec)) {
+      const first = source.replace(index, '0');
+      const isLost = source.includes(index)
+        ? !volumes.some(({ name }) => name === first)
+        : claims.some((one) => one.target === target && one.source.includes(index));
+      if (!isLost || claims.some((one) => one.source.replace(index, '0') === first)) continue;
+      throw new ClusterError(
+        'FAILED_PRECONDITION',
+        `service ${spec.name} would start without the data in ${first}, because its volumeClaimTemplates have changed: change them back, or run 'tsctl service rm ${spec.name}' first, which keeps the volumes`,
+      );
+    }
   }
 }
 

@@ -3,6 +3,7 @@ import { ClusterError } from '#lib';
 import { Volume } from '#proto';
 import type { VolumeSpec } from '#proto';
 import { limits, parseStoreUrl } from '#spec/validation';
+import { policies, policyLabel } from '#spec/namespace';
 import { findNode, findVolume } from '../objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
@@ -95,6 +96,11 @@ export function removeVolume(
   const volume = findVolume(tx, ref);
   requireUnusedVolume(tx, volume);
   if (isPruning) requireNoOwner(tx, volume);
+  if (isPruning && volume.spec?.labels[policyLabel] === policies.keep)
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `volume ${volume.spec.name} has ${policyLabel}=keep: remove it with 'tsctl volume rm'`,
+    );
   // The object stays until the nodes have deleted the data.
   if (!volume.isRemoving) tx.update('volume', { ...volume, isRemoving: true });
   return volume.id;

@@ -6,7 +6,7 @@ import type { Existing } from '../kubernetes/context.ts';
 import { convertManifests } from '../kubernetes/index.ts';
 import type { ConvertedManifests, ManifestOptions } from '../kubernetes/index.ts';
 import { keepingData, withPolicies } from '../kubernetes/policies.ts';
-import { keyLabel, nameLabel, typeLabel } from '../namespace.ts';
+import { keyLabel, nameLabel, namespaceLabel, typeLabel } from '../namespace.ts';
 import { plainName } from '../service/settings/setting.ts';
 import { stackLabel } from '../stack-label.ts';
 import type { ChartEnvironment, Lookup } from './chart-functions-io.ts';
@@ -135,7 +135,8 @@ function generatedFiles(
   const kept = isSafe ? words : [];
   const lost = changed
     .filter((one) => random.includes(one) && !kept.includes(one))
-    .map(([, one]) => one);
+    .map(([, one]) => one)
+    .filter((one) => one.spec?.labels[keyLabel]);
   return { kept: kept.map(([key]) => key), lost };
 }
 
@@ -254,5 +255,7 @@ function leftVolumesNote(
       : state.secrets.length > 0
         ? ', and with its generated passwords'
         : ', but its secrets are gone, so new passwords will not fit the data';
-  return `release ${stack} starts with the volumes of an earlier installation (${names})${passwords}`;
+  const earlier = volumes[0]?.labels[namespaceLabel] ?? spec.namespace;
+  const place = earlier === spec.namespace ? '' : ` in namespace ${earlier}`;
+  return `release ${stack} starts with the volumes of an earlier installation${place} (${names})${passwords}`;
 }

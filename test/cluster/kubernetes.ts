@@ -229,10 +229,10 @@ test('generated passwords survive an upgrade, a failed lookup and a new installa
   }
 
   await lab.tsctl(['chart', 'uninstall', 'pg']);
-  const again = await lab.tryTsctl(['chart', 'install', 'pg', chart, '-n', 'data', '-d']);
+  const again = await lab.tryTsctl(['chart', 'install', 'pg', chart, '-n', 'next', '-d']);
   t.regex(
     again.stderr,
-    /volumes of an earlier installation \(pg_data\), and with its generated passwords/,
+    /volumes of an earlier installation in namespace data \(pg_data\), and with its generated passwords/,
   );
   t.deepEqual(await secretsOf('pg'), first);
 
@@ -249,8 +249,8 @@ test('generated passwords survive an upgrade, a failed lookup and a new installa
     (await lab.tryTsctl([...upgrade, '--dry-run', '--regenerate-secrets'])).stderr,
     /Secret naive: the chart generates a new password/,
   );
-  t.regex(await lab.tsctl(['chart', 'ls']), /APP VERSION +NAMESPACE\n(?:.*\n)*pg .* data\n/);
-  t.regex(await lab.tsctl(['chart', 'ls', '--format', 'json']), /"namespace": ?"data"/);
+  t.regex(await lab.tsctl(['chart', 'ls']), /APP VERSION +NAMESPACE\n(?:.*\n)*pg .* next\n/);
+  t.regex(await lab.tsctl(['chart', 'ls', '--format', 'json']), /"namespace": ?"next"/);
 });
 
 test('new data in a Secret runs no finished Job or Pod again, but a new manifest does', async (t) => {
@@ -274,6 +274,8 @@ test('new data in a Secret runs no finished Job or Pod again, but a new manifest
   t.is(await runsAfter('one.yaml'), 2);
   t.is(await runsAfter('key.yaml'), 2);
   t.is((await specsOf('seed'))['seed_seed']?.task?.containers[0]?.secrets.length, 2);
+  await lab.tsctl(['secret', 'rotate', 'seed_key.A', at('two.yaml')]);
+  t.is(await runsAfter('key.yaml'), 2);
   t.is(await runsAfter('two.yaml'), 4);
 });
 
@@ -354,4 +356,69 @@ test('the managers accept the routes of an Ingress and the isolation of a policy
   t.regex(shown, /doors_namespace.*isolated/);
   t.regex(shown, /Allow from: +doors_sso/);
   t.regex(shown, /basic-auth=doors_users\.auth, forward-auth=http:\/\/doors_sso:8080\/verify/);
+});
+
+test('removed data stays removed, pruning says what it takes, and spares a kept volume', async (t) => {
+  const claim = (name: string, annotations = ''): string =>
+    object('PersistentVolumeClaim', name, 'spec: {accessModes: [ReadWriteOnce]}', annotations);
+  const at = filesOf(t, {
+    'a.yaml':
+      object('Secret', 'a', 'stringData: {x: one, z: two}') +
+      object('ConfigMap', 'c', 'data: {x: one}') +
+      claim('gone') +
+      claim('kept', 'helm.sh/resource-policy: keep'),
+    'b.yaml': object('Secret', 'b', 'stringData: {x: one}'),
+  });
+  const apply = async (file: string, ...flags: string[]) =>
+    (await lab.tryTsctl(['apply', '-f', at(file), '-n', 'rm', ...flags])).stdout;
+  await apply('a.yaml');
+  await lab.tsctl(['secret', 'rm', 'rm_a.x']);
+  await lab.tsctl(['volume', 'rm', 'rm_gone']);
+  t.deepEqual((await apply('b.yaml')).match(/Creating.*/g), ['Creating secret rm_b.x']);
+  t.regex(await apply('b.yaml', '--prune', '--dry-run'), /- secret rm_a\.z\n[^]*- config rm_c\.x/);
+  t.regex(await apply('b.yaml', '--prune'), /Removing secret rm_a\.z\nRemoving config rm_c\.x/);
+  await lab.tsctl(['stack', 'rm', 'rm']);
+  t.notRegex(await lab.tsctl(['volume', 'prune', '--all', '--dry-run']), /rm_kept/);
+  await t.throwsAsync(
+    connection.call(ControlService.removeVolume, { ref: 'rm_kept', isPruning: true }),
+    { message: /resource-policy/ },
+  );
+});
+
+test('a StatefulSet keeps its claim templates, and takes no name in silence', async (t) => {
+  const set = (name: string): string =>
+    deployment('x', `volumeMounts: [{name: ${name}, mountPath: /data}]`).replace(
+      'Deployment',
+      'StatefulSet',
+    ) +
+    `  volumeClaimTemplates: [{metadata: {name: ${name}}, spec: {accessModes: [ReadWriteOnce]} }]\n`;
+  const at = filesOf(t, {
+    '0.yaml': deployment('x'),
+    '1.yaml': set('data'),
+    '2.yaml': set('other'),
+  });
+  const apply = (file: string) => lab.tryTsctl(['apply', '-d', '-f', at(file), '-n', 'set']);
+  await apply('0.yaml');
+  t.regex(
+    (await apply('1.yaml')).stderr,
+    /set_x now runs StatefulSet\/x, and Deployment\/x starts again as set_x-/,
+  );
+  t.regex(
+    (await apply('2.yaml')).stderr,
+    /without the data in set_data-x-0.*'tsctl service rm set_x'/,
+  );
+  t.like(await apply('1.yaml'), { code: 0, stderr: '' });
+  await lab.tsctl(['service', 'rm', 'set_x']);
+  t.like(await apply('2.yaml'), { code: 0 });
+});
+
+test('the values of a failed installation are not reused in silence', async (t) => {
+  const { chart } = chartFolder(t, 'flop', {
+    'templates/a.yaml': hook('flop-job-bad', 'pre-install'),
+  });
+  t.like(await lab.tryTsctl(['chart', 'install', 'flop', chart, '--set', 'a=1']), { code: 1 });
+  t.regex(
+    (await lab.tryTsctl(['chart', 'upgrade', '-i', 'flop', chart, '--dry-run'])).stderr,
+    /values of the failed.*--reset-values/,
+  );
 });

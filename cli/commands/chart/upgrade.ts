@@ -7,6 +7,8 @@ import { readValues } from '../../chart/value-flags.ts';
 import { overlay } from '#spec/chart/values';
 import type { Values } from '#spec/chart/values';
 import { UsageError } from '#lib';
+import { StackState } from '#proto';
+import { warner } from '../../cli.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
@@ -66,5 +68,9 @@ async function upgrade(cli: Cli, name: string, reference: string, options: Optio
   const find = options.install === true ? findRelease : requireRelease;
   const current = await find(connection, name, options.namespace);
   const values = valuesAfter(current, given, options);
+  const isImplied = options.reuseValues === undefined && options.resetThenReuseValues === undefined;
+  const isReused = Object.keys(values).length > Object.keys(given).length;
+  if (isImplied && isReused && current?.stack.status?.state === StackState.FAILED)
+    warner(cli)(`reusing the values of the failed revision of ${name}: --reset-values drops them`);
   await installRelease(cli, connection, { name, reference, values, current }, options);
 }

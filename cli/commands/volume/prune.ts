@@ -6,6 +6,7 @@ import { confirm } from '../../output/confirm.ts';
 import { filtered, matchesLabel } from '../../flags/filters.ts';
 import { addExamples, collect } from '../../flags/shared-flags.ts';
 import { listVolumes, nameOf } from '#client/lists';
+import { policies, policyLabel } from '#spec/namespace';
 
 interface Options {
   readonly all?: boolean;
@@ -22,7 +23,10 @@ export const command: CommandModule = {
           'created automatically are removed. Volumes of existing services and stacks are kept, even if those are ' +
           "scaled down or stopped: remove them with 'tsctl volume rm'.\n\nIn a terminal, it asks before it deletes.",
       )
-      .option('-a, --all', "also remove volumes created with 'tsctl volume create'")
+      .option(
+        '-a, --all',
+        "also remove the volumes of removed stacks, and those of 'tsctl volume create'",
+      )
       .option('--dry-run', 'only print which volumes would be removed')
       .option(
         '--filter <label=key[=value]>',
@@ -35,7 +39,10 @@ export const command: CommandModule = {
       const connection = await cli.connect();
       const candidates = filtered(await listVolumes(connection), options.filter, {
         label: ({ spec }, value) => matchesLabel(spec?.labels ?? {}, value),
-      }).filter(({ isAutomatic }) => isAutomatic || options.all === true);
+      }).filter(
+        ({ isAutomatic, spec }) =>
+          (isAutomatic || options.all === true) && spec?.labels[policyLabel] !== policies.keep,
+      );
       const unused: Volume[] = [];
       for (const volume of candidates) {
         const { services, stack } = await connection.call(ControlService.getVolume, {

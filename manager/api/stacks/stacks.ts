@@ -25,6 +25,7 @@ import {
   findStackRevision,
   manifestSecrets,
   movedPortWarnings,
+  renamedWarnings,
   requestRunState,
   servicesOfStack,
   stackImagesToResolve,
@@ -146,6 +147,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
             servicesOfStack(tx, name).flatMap(routesOf),
           ),
           ...movedPortWarnings(before, spec),
+          ...renamedWarnings(before, spec),
           ...staleFileWarnings(tx, name, changes),
           ...services.flatMap((service) =>
             serviceWarnings(tx, service).map((text) => `${service.spec?.name ?? ''}: ${text}`),

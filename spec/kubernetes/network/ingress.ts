@@ -2,11 +2,13 @@
 import { ClusterError } from '#lib';
 import { BackendProtocol, Protocol, Route, SecretSpec, StackSecret } from '#proto';
 import { changeAll } from '../../compose/problem.ts';
-import { keyLabel, nameLabel, namespaceLabel } from '../../namespace.ts';
+import { keyLabel, nameLabel, namespaceLabel, typeLabel } from '../../namespace.ts';
+import { stackLabel } from '../../stack-label.ts';
 import { asciiHost, normalPath, routeUrl } from '../../service/route-url.ts';
 import { validateRoute } from '../../validation/service/validate-routes.ts';
 import type { KubernetesObject, Made } from '../context.ts';
 import type { Field } from '../read/field.ts';
+import { handMadeNames, isMadeFrom, partLabels } from '../storage/part-names.ts';
 import { checkClass, readAnnotations } from './annotations.ts';
 import type { Annotated, Lookups } from './annotations.ts';
 import { isJob } from './reach.ts';
@@ -101,27 +103,37 @@ function lookupsOf(context: IngressContext): Lookups {
   };
 }
 
+/** Adds a secret with the chain and the key of a Secret in the manifests, and returns its name. */
+function addCertificate(name: string, context: IngressContext): string | undefined {
+  const [chain, key] = ['tls.crt', 'tls.key'].map((one) => keyOf(context, name, one));
+  if (chain?.made.spec?.templateDriver !== '' || key?.made.spec?.templateDriver !== '')
+    return undefined;
+  const spec = SecretSpec.create({
+    name: `${key.made.spec.name.replace(/\.key$/, '').slice(0, 60)}.pem`,
+    labels: partLabels(context, name, {}),
+  });
+  const data = Uint8Array.from([...chain.made.data, 0x0a, ...key.made.data]);
+  context.certificates.set(name, { object: key.object, made: StackSecret.create({ spec, data }) });
+  return spec.name;
+}
+
 /** The name of a secret with chain and key; empty if the cluster gets a certificate. */
 function certificateOf(field: Field, isIssued: boolean, context: IngressContext): string {
   const name = field.text() ?? '';
-  const [chain, key] = ['tls.crt', 'tls.key'].map((one) => keyOf(context, name, one));
-  if (chain?.made.spec?.templateDriver === '' && key?.made.spec?.templateDriver === '') {
-    const spec = SecretSpec.create({
-      name: `${key.made.spec.name.replace(/\.key$/, '').slice(0, 60)}.pem`,
-    });
-    const data = Uint8Array.from([...chain.made.data, 0x0a, ...key.made.data]);
-    context.certificates.set(name, {
-      object: key.object,
-      made: StackSecret.create({ spec, data }),
-    });
-    return spec.name;
-  }
-  const own = context.existing?.secrets.find((one) =>
-    [name, `${context.namespace}_${name}`].includes(one.name),
-  );
-  if (own === undefined && name !== '' && !isIssued)
-    field.note('there is no such Secret in this stack, so the cluster gets a certificate itself');
-  return own?.name ?? '';
+  const found =
+    addCertificate(name, context) ??
+    context.existing?.secrets.find(
+      ({ name: own, labels }) =>
+        handMadeNames(context, name).includes(own) ||
+        (isMadeFrom(context, name, labels) &&
+          !(keyLabel in labels) &&
+          labels[stackLabel] !== context.stack),
+    )?.name;
+  if (found === undefined && name !== '' && !isIssued)
+    field.note(
+      'there is no such Secret in this namespace, so the cluster gets a certificate itself',
+    );
+  return found ?? '';
 }
 
 const hostsOf = ({ root }: KubernetesObject): readonly string[] =>
@@ -241,6 +253,9 @@ export function convertIngresses(
     certificates: new Map(),
     routes: new Map(),
   };
+  // For the Ingresses of other stacks, which cannot read the keys.
+  for (const { object, made } of secrets)
+    if (made.spec?.labels[typeLabel] === 'kubernetes.io/tls') addCertificate(object.name, context);
   const secured = new Map<string, string>();
   const read = (object: KubernetesObject): Annotated => {
     const { root } = object;

@@ -257,3 +257,22 @@ test('what a NetworkPolicy closes and the cluster cannot is reported', (t) => {
   );
   t.regex(refusal([...pods, policy({ ingress: [{ form: [fromWeb] }] })]), /did you mean from/);
 });
+
+test('an Ingress uses the certificate that another stack of the namespace has', (t) => {
+  const stringData = { 'tls.crt': 'chain', 'tls.key': 'key' };
+  const { secrets } = convert(
+    [object('Secret', 'tls', { type: 'kubernetes.io/tls', stringData })],
+    { stack: 'keys' },
+  ).spec;
+  const existing = { secrets: secrets.flatMap(({ spec }) => spec ?? []), configs: [], volumes: [] };
+  const defaultBackend = { service: { name: 'web', port: { number: 80 } } };
+  const spec = { defaultBackend, rules: [{ host: 'a.example' }], tls: [{ secretName: 'tls' }] };
+  const converted = convert([workload('web'), service('web'), object('Ingress', 'web', { spec })], {
+    existing,
+  });
+  const used = serviceOf(converted, 'web')?.routes[0]?.certificateSecret;
+  t.is(
+    Buffer.from(secrets.find((one) => one.spec?.name === used)?.data ?? []).toString(),
+    'chain\nkey',
+  );
+});
