@@ -76,7 +76,7 @@ export function planArchive(view: ArchiveView, givenName: string): ArchivePlan {
   if (images.length === 0)
     throw new ClusterError(
       'IMAGE_INVALID',
-      'the image in the archive has no name: add --name, e.g. --name web:1',
+      'the image in the archive has no name: save it by its name, or use tsctl with --name, e.g. --name web:1',
     );
   return {
     images,

@@ -119,7 +119,7 @@ function requirePush(scope: Scope, name: string): void {
     throw hostRefusal(
       `storing an image as ${name || 'named in its archive'}, which other stacks may run,`,
       'name',
-      `add --name ${stackRegistry}/STACK/NAME`,
+      `name it ${stackRegistry}/STACK/NAME before you save it, or with 'tsctl image load --name'`,
     );
   for (const { spec } of scope.services)
     if (containersOf(spec).some((one) => imageOf(one.image).repository === image.repository))

@@ -88,8 +88,18 @@ export function stateOf(container: Container): 'created' | 'running' | 'exited' 
   return state === TaskState.RUNNING || pid > 0 ? 'running' : 'created';
 }
 
-/** As in Docker, 128 stands for a container that could not be started, and 255 for one whose end nobody saw. */
+/** In the words of runc, by which Docker's CLI chooses its exit code. crun has others. */
+export const startErrorOf = ({ task }: Container): string =>
+  (task?.status?.error ?? '')
+    .replace(/executable file `(.*)` not found/, 'exec: "$1": executable file not found')
+    .replace(/No such file or directory|Permission denied/, (words) => words.toLowerCase());
+
+/** As in Docker, 126 to 128 stand for a container that could not be started, and 255 for one whose end nobody saw. */
 export function exitCodeOf(container: Container): number {
   if (stateOf(container) !== 'exited') return 0;
-  return statusOf(container)?.exitCode ?? (container.task?.status?.runningAtMs ? 255 : 128);
+  const { exitCode } = statusOf(container) ?? {};
+  if (exitCode !== undefined || container.task?.status?.runningAtMs) return exitCode ?? 255;
+  const error = startErrorOf(container);
+  if (/executable file not found|no such file or directory/.test(error)) return 127;
+  return error.includes('permission denied') ? 126 : 128;
 }

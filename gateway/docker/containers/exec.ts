@@ -8,7 +8,7 @@ import { empty, frame, hijack, json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { integer, struct } from '../http/schema.ts';
 import { mainName } from './container.ts';
-import { findRunning } from './find.ts';
+import { findRunning, refuseStarting } from './find.ts';
 import { noInput, programOutput, runSilently } from './programs.ts';
 import { Execs, Terminal, sizeOf } from './sessions.ts';
 import type { Exec } from './sessions.ts';
@@ -79,6 +79,7 @@ export function execRoutes(): Routes {
       if (!given.Cmd?.length) throw badRequest('No exec command specified');
       if (given.Privileged) throw unsupported('a privileged exec', 'use --user root');
       const container = await findRunning(request);
+      refuseStarting(container);
       const size = terminalSizeOf(given.ConsoleSize) ?? { rows: 24, columns: 80 };
       const Id = execs.add(request, {
         containerId: container.id,

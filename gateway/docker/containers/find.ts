@@ -106,9 +106,17 @@ export type RunningContainer = Container & { readonly task: Task };
 export const isRunning = (container: Container): container is RunningContainer =>
   stateOf(container) === 'running';
 
+export function refuseStarting(container: Container): void {
+  if (container.task?.status?.state === TaskState.STARTING && stateOf(container) !== 'exited')
+    throw conflict(
+      `container ${container.id} is starting: try again when its health check has passed and it listens on its published ports, which are awaited for up to 30 s`,
+    );
+}
+
 export async function findRunning(request: DockerRequest): Promise<RunningContainer> {
   const container = await findContainer(request);
   if (isRunning(container)) return container;
+  refuseStarting(container);
   throw conflict(`container ${container.id} is not running`);
 }
 

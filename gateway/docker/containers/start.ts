@@ -7,7 +7,7 @@ import { badRequest, conflict, unsupported } from '../http/errors.ts';
 import { empty, frame, hijack } from '../http/reply.ts';
 import type { Reply } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
-import { hasRunFlag, isUnstarted, stateOf, statusOf } from './container.ts';
+import { hasRunFlag, isUnstarted, startErrorOf, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
 import { findContainer, ifFound, untilContainer } from './find.ts';
 import { inputAdvice } from './job-spec.ts';
@@ -71,7 +71,7 @@ async function awaitStart(request: DockerRequest, container: Container) {
   const now = await untilContainer(request, container, (one) => stateOf(one) !== 'created');
   if (now === undefined) return 'the container has been removed';
   if (stateOf(now) === 'running' || statusOf(now)?.exitCode !== undefined) return undefined;
-  return now.task?.status?.error || 'the container did not start';
+  return startErrorOf(now) || 'the container did not start';
 }
 
 async function startContainer(request: DockerRequest, attachments: Attachments): Promise<Reply> {
@@ -138,13 +138,18 @@ async function attach(request: DockerRequest, attachments: Attachments): Promise
     return hijack(tty, (input) => attachedOutput(request, container, attachment, input));
   }
   const tail = query.flag('logs') ? undefined : 0;
-  return hijack(tty, () => {
-    // In the stream, since Go's clients do not show the text of a refused upgrade.
+  const refuseInput = (): void => {
     if (follow && query.flag('stdin') && hasRunFlag(container, 'stdin'))
       throw new ClusterError(
         'UNIMPLEMENTED',
         "Tessera does not support input for a container that has started: use 'docker exec -it', or 'docker attach --no-stdin'",
       );
+  };
+  // The stream of a terminal cannot fail: after its end, the CLI would wait for the container's.
+  if (tty) refuseInput();
+  return hijack(tty, () => {
+    // In the stream, since Go's clients do not show the text of a refused upgrade.
+    refuseInput();
     return logOutput(request, container, LogOptions.create({ follow, tail, isRaw: true }));
   });
 }

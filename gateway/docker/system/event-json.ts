@@ -75,6 +75,7 @@ export function matchesEvent(
   const [tagged = ''] = (Attributes['image'] ?? '').split('@');
   return (
     filters.equals('type', Type) &&
+    (Type === 'container' || !filters.has('container')) &&
     filters.equals('scope', scope) &&
     filters.equals('event', Action, Action.replace(/:.*/, '')) &&
     filters.equals('image', Attributes['image'] ?? '', tagged, tagged.replace(/:[^/]*$/, '')) &&

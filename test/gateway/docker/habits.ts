@@ -113,6 +113,41 @@ test.serial("a task's socket is a mount, which can be kept, moved and removed", 
   t.notRegex(removed, /"dockerSocket"/);
 });
 
+test.serial('a command that cannot be run has the words and the exit code of Docker', async (t) => {
+  const cases = [
+    ['missing', 'executable file `x` not found in $PATH', /executable file not found/, 127],
+    ['denied', 'open executable: Permission denied', /permission denied/, 126],
+  ] as const;
+  for (const [name, error, words, ExitCode] of cases) {
+    const body = { Image: 'web:1', Env: [`SIM_START_ERROR=${error}`] };
+    await docker.http(`POST /containers/create?name=${name}`, body);
+    t.regex(await textOf(`POST /containers/${name}/start`), words);
+    t.like((await docker.http(`GET /containers/${name}/json`)).body, { State: { ExitCode } });
+  }
+});
+
+test.serial('input for a running terminal is refused before the client waits for it', async (t) => {
+  const body = { Image: 'web:1', Tty: true, OpenStdin: true };
+  await docker.http('POST /containers/create?name=shell', body);
+  await docker.http('POST /containers/shell/start');
+  t.like(await docker.http('POST /containers/shell/attach?stream=1&stdin=1'), { status: 501 });
+});
+
+test.serial('the events of a container are not those of its job', async (t) => {
+  const now = Date.now() / 1000;
+  const events = await textOf(`GET /events?until=${now}&filters={"container":["shell"]}`);
+  t.regex(events, /"Type":"container"/);
+  t.notRegex(events, /"Type":"service"/);
+});
+
+test.serial('an exec in a task that is starting says what it waits for', async (t) => {
+  await tsctl(
+    'service create -d --name slow --health-cmd true --health-interval 1h --health-start-interval 1h web:1',
+  );
+  await until('GET /tasks/slow.1', /"starting"/);
+  t.regex(await textOf('POST /containers/slow.1/exec', { Cmd: ['sh'] }), /is starting.*published/);
+});
+
 test.serial('a container runs where its local volume is, or is refused', async (t) => {
   const create = (name: string, ...Binds: string[]): Promise<string> =>
     textOf(`POST /containers/create?name=${name}`, { Image: 'web:1', HostConfig: { Binds } });
