@@ -25,7 +25,7 @@ async function fileWith(t: ExecutionContext, content: Uint8Array): Promise<strin
 test('create and rotate send the bytes of the file', async (t) => {
   const content = Buffer.from([0, 255, 10, 13]);
   const path = await fileWith(t, content);
-  const users = [FileUser.create({ serviceName: 'web' }), FileUser.create({ serviceName: 'api' })];
+  const users = ['web', 'api'].map((serviceName) => FileUser.create({ serviceName, revision: 2 }));
   const daemon = new FakeDaemon()
     .on(ControlService.createConfig, () => ({ config: Config.create({ id: 'c1' }) }))
     .on(ControlService.rotateSecret, () => RotateSecretResponse.create({ secret, users }));

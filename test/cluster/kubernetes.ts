@@ -274,7 +274,10 @@ test('new data in a Secret runs no finished Job or Pod again, but a new manifest
   t.is(await runsAfter('one.yaml'), 2);
   t.is(await runsAfter('key.yaml'), 2);
   t.is((await specsOf('seed'))['seed_seed']?.task?.containers[0]?.secrets.length, 2);
-  await lab.tsctl(['secret', 'rotate', 'seed_key.A', at('two.yaml')]);
+  t.regex(
+    (await lab.tryTsctl(['secret', 'rotate', 'seed_key.A', at('two.yaml')])).stderr,
+    /updated: seed_seed\n.*earlier data: seed_once\n/,
+  );
   t.is(await runsAfter('key.yaml'), 2);
   t.is(await runsAfter('two.yaml'), 4);
 });

@@ -22,10 +22,13 @@ export function rotateCommand(kind: FileKind): CommandModule {
         const data = await readFileData(cli, path);
         const { file, users } = await fileApis[kind].rotate(await cli.connect(), ref, data);
         cli.terminal.out(`${file.id}\n`);
-        const names = users.map(({ serviceName }) => serviceName).join(', ');
-        cli.terminal.err(
-          names === '' ? `No service uses this ${kind}.\n` : `Services being updated: ${names}\n`,
-        );
+        if (users.length === 0) cli.terminal.err(`No service uses this ${kind}.\n`);
+        const groups = Map.groupBy(users, ({ revision }) => revision < file.revision);
+        for (const isStale of [false, true]) {
+          const names = groups.get(isStale)?.map(({ serviceName }) => serviceName);
+          const what = isStale ? 'that keep the earlier data' : 'being updated';
+          if (names !== undefined) cli.terminal.err(`Services ${what}: ${names.join(', ')}\n`);
+        }
       });
     },
   };
