@@ -280,7 +280,7 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'attach to a network',
     add: 'add or update a network attachment',
     details:
-      ': NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS,isolated with one ip per slot',
+      ': NAME, host, none, or name=NAME,alias=ALIAS,ip=ADDRESS with one ip per slot; add the field isolated to admit only --allow-from',
     remove: 'remove a network attachment',
   },
   '--port-map <port:target>': {
@@ -294,7 +294,7 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'give the service another name on its networks',
     add: 'add or update a name of the service',
     details:
-      ': NAME, name=NAME,type=headless|headless-all[,task-prefix=PREFIX], or name=NAME,target=HOST',
+      ': NAME, name=NAME,target=HOST, or name=NAME,type=headless[-all] with the optional field task-prefix=PREFIX',
     remove: 'remove a name of the service',
   },
   '--allow-from <service>': {
