@@ -55,7 +55,7 @@ const nothing: Expected = {
 };
 
 /** "active, pause or drain" from "availability of the node: active, pause or drain (default active)". */
-const wordList = /: ([a-z][a-z0-9-]*(?:(?:, | or )[a-z][a-z0-9-]*)+)(?=$|;| \(|, \.\.\.)/;
+const wordList = /: ([a-z][a-z0-9-]*(?:(?:, | or )[a-z][a-z0-9:-]*)+)(?=$|;| \(|, \.\.\.)/;
 /** "json" from "output format: json, or a Go template". */
 const onlyFormat = /: ([a-z]+), or a Go template$/;
 

@@ -18,7 +18,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--share-process-namespace': "let a task's containers see and signal each other's processes",
   '--fs-group <gid>': 'add a group to the containers and give it their volumes, or none',
   '--docker-socket <role>':
-    "serve Docker's API at /var/run/docker.sock: viewer, operator or deployer of the stack, ROLE:cluster, admin, host (the node's own socket) or none",
+    "serve Docker's API at /var/run/docker.sock, with a role for the stack or the cluster: viewer, operator, deployer, viewer:cluster, operator:cluster, deployer:cluster, admin, host or none; host is the node's own socket",
   '--health-cmd <command>':
     "shell command to run in the container to check health (default: the image's health check)",
   '--health-http <[port]/path>':

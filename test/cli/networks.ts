@@ -29,11 +29,17 @@ import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 const usage = { instanceOf: UsageError };
 
 test('--network is read', (t) => {
-  t.deepEqual(parseNetwork('--network', 'ov'), { network: 'ov', aliases: [], addresses: [] });
+  t.deepEqual(parseNetwork('--network', 'ov'), {
+    network: 'ov',
+    aliases: [],
+    addresses: [],
+    isIsolated: false,
+  });
   t.deepEqual(parseNetwork('--network', 'name=ov,alias=a,alias=b,ip=10.1.0.5,ip=10.1.0.6'), {
     network: 'ov',
     aliases: ['a', 'b'],
     addresses: ['10.1.0.5', '10.1.0.6'],
+    isIsolated: false,
   });
   t.regex(
     t.throws(() => parseNetwork('--network', 'name=ov,vip=1'), usage).message,
@@ -117,6 +123,7 @@ test('network create sends the values of its flags', async (t) => {
     isEncrypted: true,
     isIsolated: true,
     mtu: 1400,
+    namespace: '',
   });
   const wrong = await tsctl(daemon, ['network', 'create', '--opt', 'fast', 'x']);
   t.regex(wrong.err, /--opt 'fast': use mtu=N or encrypted/);

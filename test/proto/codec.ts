@@ -66,6 +66,7 @@ test('JSON output has enum names and omits empty fields', (t) => {
   t.deepEqual(wire.toJson(wire.Task, wire.Task.create({ id: 'a', desiredState: 512 })), {
     id: 'a',
     isLost: false,
+    usesNames: false,
     jobFailures: 0,
     jobRun: 0,
     slot: 0,
