@@ -2,6 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { ClusterError } from '#lib';
+import { ControlService } from '#proto';
 import { chartFolder } from '#test/_support/chart-folder';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
 import { startRegistry, whyNoRegistry } from '#test/_support/real-registry';
@@ -241,4 +243,18 @@ test("push and pull authenticate with docker's credentials", async (t) => {
     /authentication failed: run 'docker login /,
   );
   t.regex((await run('pull', `${home}/Web`)).err, /use oci:\/\/HOST/);
+});
+
+test('ls leaves out a release that is removed while it reads', async (t) => {
+  const { listStacks, listStackRevisions, getStack } = ControlService;
+  const daemon = new FakeDaemon()
+    .on(listStacks, () =>
+      listStacks.response.create({ stacks: [{ name: 'gone' }, { name: 'web' }] } as never),
+    )
+    .on(getStack, () => getStack.response.create())
+    .on(listStackRevisions, ({ ref }) => {
+      if (ref === 'gone') throw new ClusterError('NOT_FOUND', 'stack gone not found');
+      return listStackRevisions.response.create({ revisions: [{ chart: {} }] } as never);
+    });
+  t.like(await tsctl(daemon, ['chart', 'ls', '-q']), { code: 0, out: 'web\n' });
 });

@@ -29,7 +29,7 @@ export const command: CommandModule = {
       const rows: Row[] = [];
       const stacks = await listStacks(connection);
       await mapBounded(stacks, callsMax, async ({ stack }) => {
-        const [info] = await listStackRevisions(connection, stack.name);
+        const [info] = (await unlessMissing(listStackRevisions(connection, stack.name))) ?? [];
         if (info?.chart === undefined) return;
         const found = await unlessMissing(
           connection.call(ControlService.getStack, { ref: stack.name }),
