@@ -54,7 +54,7 @@ export const limits = {
   networksMax: 5_000,
   volumesMax: 20_000,
   /** Secrets per container; the same limit applies to configs. */
-  filesMax: 64,
+  filesMax: 256,
   fileNameLengthMax: 64,
   secretBytesMax: 512_000,
   configBytesMax: 1_024_000,
@@ -72,6 +72,8 @@ export const limits = {
   dnsOptionsMax: 32,
   hostsMax: 256,
   allowFromMax: 64,
+  dnsNamesMax: 32,
+  mappedPortsMax: 128,
   /** Per service. */
   routesMax: 1_000,
   routePathLengthMax: 1024,

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ClusterError, silentLogger } from '#lib';
 import type { Logger } from '#lib';
 import { asRuntimeError, clusterVolumes } from '../volumes/cluster-volumes-io.ts';
@@ -10,11 +10,13 @@ import {
   removeLocal,
   requireConvertible,
 } from '../volumes/local-volumes-io.ts';
+import { taskMounts } from '../volumes/task-mounts-io.ts';
 import type { HostFiles } from './host-files.ts';
 import { pathExists } from './mounts-io.ts';
 import { payloadFiles } from './payload-files-io.ts';
 import { hasReachableServer, hostsText, resolverText } from '../network/dns/resolver-file.ts';
 import { readText } from './optional-files-io.ts';
+import type { TaskSockets } from './task-sockets-io.ts';
 
 /** Volume names never begin with a dot. */
 const clusterName = '.cluster';
@@ -24,12 +26,14 @@ const resolverPaths = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
 
 /**
  * Under `directory`: `volumes/NAME/_data` for named volumes, `volumes/.cluster/` for cluster volumes, `tasks/ID/` for a
- * task's files and anonymous volumes. Secrets and configs are under `payloadDirectory`.
+ * task's files and its anonymous and scratch volumes. Secrets and configs are under `payloadDirectory`, and subpaths are
+ * mounted in `subpaths` next to it.
  */
 export function hostFiles(
   directory: string,
   payloadDirectory: string,
   log: Logger = silentLogger,
+  sockets?: TaskSockets,
 ): HostFiles {
   const payloads = payloadFiles(payloadDirectory);
   const volumesPath = join(directory, 'volumes');
@@ -37,8 +41,10 @@ export function hostFiles(
   const taskPath = (taskId: string): string => join(tasksPath, safeName(taskId));
   const volumePath = (name: string): string => join(volumesPath, safeName(name));
   const clusterPath = join(volumesPath, clusterName);
+  const mounts = taskMounts(taskPath, join(dirname(payloadDirectory), 'subpaths'));
   void deleteRemoved(volumesPath, log);
   return {
+    mounts,
     clusterVolumes: clusterVolumes(clusterPath, log),
 
     // Three tiny files without fsync: synchronous calls take 0.1 ms, the thread pool's queue may take longer.
@@ -54,14 +60,19 @@ export function hostFiles(
         };
         writeFileSync(
           files.hostsPath,
-          hostsText(request.hostname, request.addresses, request.hosts),
+          hostsText(request.hostname, request.addresses, request.hosts, request.domainName),
         );
         writeFileSync(files.hostnamePath, `${request.hostname}\n`);
         writeFileSync(
           files.resolverPath,
           resolverText(request.gateways, request.dns, hostResolverText()),
         );
-        return { ...files, payloadPaths: await payloads.write(request.taskId, request.payloads) };
+        const socketPath = request.hasSocket ? await sockets?.open(request.taskId) : undefined;
+        return {
+          ...files,
+          socketPath,
+          payloadPaths: await payloads.write(request.taskId, request.payloads),
+        };
       }),
 
     volume: (name) =>
@@ -92,11 +103,18 @@ export function hostFiles(
 
     isFile: async (path) => (await lstat(path).catch(() => undefined))?.isFile() === true,
 
-    removePayloads: (taskId) => asRuntimeError(() => payloads.remove(safeName(taskId))),
+    removePayloads: (taskId) =>
+      asRuntimeError(async () => {
+        await sockets?.remove(safeName(taskId));
+        await payloads.remove(safeName(taskId));
+      }),
 
     removeTask: (taskId) =>
       asRuntimeError(async () => {
+        await sockets?.remove(safeName(taskId));
         await payloads.remove(safeName(taskId));
+        await mounts.unpin(taskId);
+        await mounts.removeScratch(taskId);
         await rm(taskPath(taskId), { recursive: true, force: true });
       }),
 

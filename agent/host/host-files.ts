@@ -1,11 +1,13 @@
 /** Port for the host files and directories that tasks need. Real: `host-files-io.ts`. */
 import type { DnsConfig, TaskVolume } from '#proto';
 import type { ClusterVolumes } from '../volumes/cluster-volumes.ts';
+import type { TaskMounts } from '../volumes/task-mounts.ts';
 import type { PayloadFile } from './payload-files.ts';
 
 export interface TaskFilesRequest {
   readonly taskId: string;
   readonly hostname: string;
+  readonly domainName?: string;
   /** The task's own addresses for /etc/hosts; empty ones are ignored. */
   readonly addresses: readonly string[];
   /** This host's DNS servers for the task; if empty, the task uses the servers in the host's resolv.conf. */
@@ -15,6 +17,8 @@ export interface TaskFilesRequest {
   readonly hosts: readonly string[];
   /** Secrets and configs of its containers. */
   readonly payloads: readonly PayloadFile[];
+  /** Whether a container needs the socket for Docker's API. */
+  readonly hasSocket?: boolean;
 }
 
 /** Paths on the host of the files that every container of a task shares. */
@@ -22,6 +26,8 @@ export interface TaskFiles {
   readonly hostsPath: string;
   readonly hostnamePath: string;
   readonly resolverPath: string;
+  /** Of the socket for Docker's API, if the task has one. */
+  readonly socketPath?: string | undefined;
   /** Paths of the secrets and configs by `container/path`; on a tmpfs. */
   readonly payloadPaths: ReadonlyMap<string, string>;
 }
@@ -29,6 +35,7 @@ export interface TaskFiles {
 /** All calls are idempotent. RUNTIME_ERROR for disk errors. */
 export interface HostFiles {
   readonly clusterVolumes: ClusterVolumes;
+  readonly mounts: TaskMounts;
   /** Writes /etc/hosts, /etc/hostname, /etc/resolv.conf, secrets and configs of a task. */
   prepareTask(request: TaskFilesRequest): Promise<TaskFiles>;
   /** The directory of a named volume, created if it does not exist. It outlives all tasks. */
@@ -48,9 +55,9 @@ export interface HostFiles {
   exists(path: string): Promise<boolean>;
   /** Whether a path on a local disk is a regular file, and not a link to one. */
   isFile(path: string): Promise<boolean>;
-  /** Removes the secrets and configs of a task. */
+  /** Removes the secrets, configs and socket of a task. */
   removePayloads(taskId: string): Promise<void>;
-  /** Removes the files and anonymous volumes of a task, which need not exist. */
+  /** Removes the files, mounts, and anonymous and scratch volumes of a task, which need not exist. */
   removeTask(taskId: string): Promise<void>;
   /** Tasks that have files here. */
   listTasks(): Promise<readonly string[]>;

@@ -114,6 +114,8 @@ export interface ContainerMount {
   readonly source: string;
   readonly target: string;
   readonly isReadOnly: boolean;
+  /** bind: what the host mounts on the source later appears in the container too. */
+  readonly isSlave?: boolean;
   /** tmpfs: 0 = the kernel's default. */
   readonly sizeBytes: number;
   readonly mode: number;
@@ -128,6 +130,8 @@ export interface ContainerPlan {
   readonly image: string;
   readonly args: readonly string[];
   readonly env: readonly string[];
+  /** Set if `args` and `env` may have secrets, which the runtime then writes only to this file in memory. */
+  readonly specPath?: string;
   readonly workingDirectory: string;
   readonly user: string;
   readonly groups: readonly string[];
@@ -154,6 +158,8 @@ export interface ContainerPlan {
   readonly memorySwapBytes: number | undefined;
   /** The task's network namespace, e.g. /run/netns/ts-abc; empty = the host's. */
   readonly networkNamespacePath: string;
+  /** It joins the process namespace of its task instead of having its own. */
+  readonly isPidShared?: boolean;
   /** Stored with the container object; `list` returns them. */
   readonly labels: Readonly<Record<string, string>>;
 }

@@ -8,7 +8,7 @@ import type { ContainerMount, ContainerPlan, ImageConfig } from '../runtime/port
 import { startAttemptLabels, stopPolicy, stopPolicyLabels } from './container-labels.ts';
 import { resourceEnv, resourceLabels } from './generic-resources.ts';
 import type { HeldResources } from './generic-resources.ts';
-import { containerId, containersOf } from './task-spec.ts';
+import { containerId, containersOf, specKeyOf, userOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 
 const searchPathDefault = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -31,7 +31,8 @@ export interface ContainerPlanInput {
 export function containerPlan(input: ContainerPlanInput): ContainerPlan {
   const { task, container, image } = input;
   const { spec } = container;
-  const limits = task.spec?.resources?.limits;
+  const resources = spec.resources ?? task.spec?.resources;
+  const specPath = input.files.payloadPaths.get(specKeyOf(container.name));
   return {
     id: containerId(task.id, container.name),
     taskId: task.id,
@@ -40,8 +41,10 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     args: argsOf(input),
     env: envOf(input),
     workingDirectory: orElse(spec.workingDirectory, orElse(image.workingDirectory, '/')),
-    user: orElse(spec.user, image.user),
-    groups: spec.groups,
+    user: userOf(spec, image.user),
+    groups:
+      task.spec?.fsGroup === undefined ? spec.groups : [...spec.groups, `${task.spec.fsGroup}`],
+    isPidShared: task.spec?.isPidShared === true,
     hostname: hostnameOf(task),
     mounts: mountsOf(input),
     isRootReadOnly: spec.isReadOnly,
@@ -56,9 +59,10 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     tty: spec.tty,
     isAttached: spec.isAttached,
     sysctls: spec.sysctls,
-    limits,
-    reservations: task.spec?.resources?.reservations,
-    memorySwapBytes: task.spec?.resources?.memorySwapBytes,
+    limits: resources?.limits,
+    reservations: resources?.reservations,
+    memorySwapBytes: resources?.memorySwapBytes,
+    ...(specPath === undefined ? {} : { specPath }),
     networkNamespacePath: input.networkNamespacePath,
     labels: labelsOf(input),
   };
@@ -131,11 +135,12 @@ function labelsOf(input: ContainerPlanInput): Record<string, string> {
 }
 
 const checkLabels = (
-  { health, readiness }: ContainerSpec,
+  { health, readiness, startup }: ContainerSpec,
   image: ImageConfig,
 ): Readonly<Record<string, string>> => ({
   ...healthLabels(healthPlan(health, image)),
   ...healthLabels(readinessPlan(readiness, image), 'readiness'),
+  ...healthLabels(readinessPlan(startup, image), 'startup'),
 });
 
 const isReserved = (key: string): boolean =>
@@ -144,7 +149,10 @@ const isReserved = (key: string): boolean =>
 /** The task's three files first, then the user's mounts from short to long targets, so that none hides another. */
 function mountsOf(input: ContainerPlanInput): readonly ContainerMount[] {
   const { files, container, image } = input;
-  const requested = container.spec.mounts.map((mount) => mountOf(input, mount));
+  const requested = [
+    ...container.spec.mounts.map((mount) => mountOf(input, mount)),
+    ...socketMountsOf(input),
+  ];
   const payloads = filesOf(container.spec)
     .filter((file) => !isContent(container.spec, file))
     .map(({ path }) => bind(payloadOf(input, path), path, true));
@@ -167,7 +175,11 @@ function mountOf(input: ContainerPlanInput, mount: Mount): ContainerMount {
   const { target, isReadOnly } = mount;
   switch (mount.kind) {
     case MountKind.BIND:
-      return bind(mount.source, target, isReadOnly);
+      return bind(
+        mount.subpath === '' ? mount.source : volumeOf(input, target),
+        target,
+        isReadOnly,
+      );
     case MountKind.TMPFS:
       return {
         kind: 'tmpfs',
@@ -179,10 +191,19 @@ function mountOf(input: ContainerPlanInput, mount: Mount): ContainerMount {
       };
     case MountKind.VOLUME:
     case MountKind.CLUSTER:
+    case MountKind.SCRATCH:
       return bind(volumeOf(input, target), target, isReadOnly);
     default:
       throw new ClusterError('INVALID_SPEC', `mount ${target}: unknown kind ${String(mount.kind)}`);
   }
+}
+
+function socketMountsOf({ files, container }: ContainerPlanInput): readonly ContainerMount[] {
+  return (container.spec.dockerSocket?.targets ?? []).map((target) => {
+    if (files.socketPath !== undefined)
+      return { ...bind(files.socketPath, target, true), isSlave: true };
+    throw new ClusterError('INTERNAL', `socket ${target} was not prepared`);
+  });
 }
 
 function volumeOf({ volumes, container }: ContainerPlanInput, target: string): string {
@@ -210,11 +231,13 @@ interface ImageDirectory {
 export interface VolumeNeed {
   /** `container/target`. */
   readonly key: string;
-  readonly kind: 'bind' | 'named' | 'existing' | 'cluster' | 'anonymous' | 'tmpfs';
-  /** bind: the path on the host; named, existing and cluster: the volume's name. */
+  readonly kind: 'bind' | 'named' | 'existing' | 'cluster' | 'anonymous' | 'tmpfs' | 'scratch';
+  /** bind: the path on the host; named, existing, cluster and scratch: the volume's name. */
   readonly source: string;
   /** Volumes only: the image directory that is copied into an empty one. */
   readonly content?: ImageDirectory;
+  /** Undefined for a volume of the image. */
+  readonly mount?: Mount;
   /** Set if the mount has files of its own, or is a single file. */
   readonly files?: { readonly mount: Mount; readonly container: ContainerSpec };
 }
@@ -225,18 +248,20 @@ export function volumeNeeds(
   images: ReadonlyMap<string, ImageConfig>,
 ): readonly VolumeNeed[] {
   return containersOf(task).flatMap(({ name, spec }) => {
-    const requested = spec.mounts.map((mount): VolumeNeed => {
+    const needOf = (mount: Mount): VolumeNeed => {
       const key = `${name}/${mount.target}`;
       if (mount.kind === MountKind.TMPFS) return { key, kind: 'tmpfs', source: '' };
       if (mount.kind === MountKind.BIND) return { key, kind: 'bind', source: mount.source };
+      if (mount.kind === MountKind.SCRATCH) return { key, kind: 'scratch', source: mount.source };
       const named = mount.isExisting ? 'existing' : 'named';
       const own = mount.kind === MountKind.CLUSTER ? 'cluster' : named;
       const kind = mount.source === '' ? 'anonymous' : own;
       if (mount.content !== '' || mount.file !== '')
         return { key, kind, source: mount.source, files: { mount, container: spec } };
-      if (mount.isCopyDisabled) return { key, kind, source: mount.source };
+      if (mount.isCopyDisabled || mount.subpath !== '') return { key, kind, source: mount.source };
       return { key, kind, source: mount.source, content: contentOf(spec, mount.target) };
-    });
+    };
+    const requested = spec.mounts.map((mount) => ({ ...needOf(mount), mount }));
     const taken = new Set(requested.map(({ key }) => key));
     const anonymous = (images.get(spec.image)?.volumes ?? [])
       .map(

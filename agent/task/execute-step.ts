@@ -1,18 +1,20 @@
 /** Executes one step of `next-step.ts` on the host and writes the result into the task's record. */
 import { ClusterError, messageOf } from '#lib';
 import type { ErrorCode } from '#lib';
-import { askingContainers, forbiddenOn, PublishMode, TaskState } from '#proto';
+import { askingContainers, forbiddenOn, PublishMode, TaskState, dockerSocketsOf } from '#proto';
 import { fillValidTemplates, hasTemplates } from '#spec/template/task-templates';
-import type { NodeDescription, Task, TaskSpec } from '#proto';
+import type { TaskFacts } from '#spec/template/task-templates';
+import type { Task, TaskSpec } from '#proto';
 import type { ListeningSockets, NetworkRequest } from '../runtime/network-port.ts';
 import type { ContainerState } from '../runtime/port.ts';
 import { releaseLogs } from './release-logs.ts';
 import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
-import { contentOf, payloadFilesOf } from './payload-files-of.ts';
+import { contentOf, payloadFilesOf, withPayloadVariables } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
 import { postStartMs, runPostStart, runPreStop } from './run-hooks.ts';
+import { prepareStartMounts } from './start-mounts.ts';
 import type { HostStep } from './steps.ts';
-import { containerId, containersOf, factsOf } from './task-spec.ts';
+import { containerId, containersOf, factsOf, userOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 import type { TaskHost } from './task-host.ts';
 import type { PortCheck, TaskRecord } from './task-record.ts';
@@ -61,16 +63,20 @@ export async function executeStep(
     case 'volumes':
       return prepareVolumes(host, record, signal);
     case 'attach':
-      return attach(host, record, signal);
+      await attach(host, record, signal);
+      // Only now is its address known.
+      return expandTemplates(host, record);
     case 'files':
       record.files = await host.files.prepareTask({
         taskId,
         hostname: hostnameOf(record.resolvedTask),
+        domainName: record.task.spec?.domainName ?? '',
         addresses: ownAddresses(record),
         gateways: host.gatewaysOf(record.task),
         dns: record.task.spec?.dns,
         hosts: record.task.spec?.hosts ?? [],
-        payloads: await payloadFilesOf(host, record.resolvedTask),
+        hasSocket: dockerSocketsOf(record.task.spec).length > 0,
+        payloads: await payloadFilesOf(host, record),
       });
       return;
     case 'create':
@@ -99,8 +105,12 @@ export async function executeStep(
       await host.files.removePayloads(taskId);
       await host.networks.detach(taskId, signal);
       record.network = undefined;
+      if (record.mayHaveMounts) await host.files.mounts.unpin(taskId);
       await releaseVolumes(host, record);
       record.mayHaveMounts = false;
+      if (!record.hasUnneededScratch) return;
+      await host.files.mounts.removeScratch(taskId);
+      record.mayHaveScratch = false;
       return;
     case 'save':
       try {
@@ -135,18 +145,22 @@ async function requireAllowed(host: TaskHost, spec: TaskSpec | undefined): Promi
 }
 
 async function resolveSpec(host: TaskHost, record: TaskRecord): Promise<void> {
-  const { task } = record;
-  if (record.resolvedSpec !== undefined || task.spec === undefined || !hasTemplates(task.spec))
-    return;
-  record.resolvedSpec = specOnNode(task, task.spec, await host.describe());
+  if (record.resolvedSpec === undefined) await expandTemplates(host, record);
+}
+
+async function expandTemplates(host: TaskHost, record: TaskRecord): Promise<void> {
+  const { task, network } = record;
+  if (task.spec === undefined || !hasTemplates(task.spec)) return;
+  const facts = factsOf(task, await host.describe(), host.nodeAddress, network);
+  record.resolvedSpec = specOnNode(task.spec, facts);
 }
 
 /** A host name that the kernel accepts, and that is one word in /etc/hosts. */
 const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/;
 
 /** The spec with its templates expanded. INVALID_SPEC for a template that fails. */
-function specOnNode(task: Task, spec: TaskSpec, node: NodeDescription): TaskSpec {
-  const filled = fillValidTemplates(spec, factsOf(task, node));
+function specOnNode(spec: TaskSpec, facts: TaskFacts): TaskSpec {
+  const filled = fillValidTemplates(spec, facts);
   if (filled.hostname === spec.hostname || hostnamePattern.test(filled.hostname)) return filled;
   throw new ClusterError(
     'INVALID_SPEC',
@@ -201,15 +215,35 @@ async function prepareVolumes(
   record: TaskRecord,
   signal: AbortSignal,
 ): Promise<void> {
+  const { id, spec } = record.task;
+  const prepared: { need: VolumeNeed; path: string; source: string }[] = [];
   for (const need of volumeNeeds(record.resolvedTask, record.images)) {
     if (record.volumes.has(need.key)) continue;
     const path = await volumePath(host, record, need, signal);
     if (need.content !== undefined)
       await host.runtime.fillVolume({ ...need.content, path }, signal);
-    const source = await withFiles(host, record, need, path, signal);
+    prepared.push({ need, path, source: await withFiles(host, record, need, path, signal) });
     signal.throwIfAborted();
-    record.volumes.set(need.key, source);
   }
+  // After all copies, which bring their own owners.
+  if (spec?.fsGroup !== undefined)
+    for (const { need, path } of prepared)
+      if (isGivenToGroup(record.task, need))
+        await host.files.mounts.giveToGroup(path, spec.fsGroup, signal);
+  signal.throwIfAborted();
+  for (const { need, source } of prepared) {
+    const hasSubpath = (need.mount?.subpath ?? '') !== '';
+    if (hasSubpath) record.subpathRoots.set(need.key, source);
+    record.volumes.set(need.key, hasSubpath ? host.files.mounts.pinPath(id, need.key) : source);
+  }
+}
+
+/** Paths of the host and mounted storage are not Tessera's to change. */
+function isGivenToGroup({ volumes }: Task, { kind, source, mount }: VolumeNeed): boolean {
+  if (kind === 'scratch') return true;
+  if (kind === 'bind' || kind === 'tmpfs' || mount?.isReadOnly === true) return false;
+  const options = volumes.find(({ name }) => name === source)?.options ?? {};
+  return kind !== 'cluster' || Object.keys(options).length === 0;
 }
 
 /** Copies a mount's content into its volume at `path`, and returns the path to mount. */
@@ -225,7 +259,7 @@ async function withFiles(
   const content = contentOf(host, container, mount);
   if (content !== undefined) {
     const { image } = container;
-    const user = container.user || (images.get(image)?.user ?? '');
+    const user = userOf(container, images.get(image)?.user ?? '');
     const copy = { image, user, target: mount.target, path, content, isWriter: !mount.isReadOnly };
     if (!(await host.runtime.copyContent(copy, signal)))
       host.log.info('files not copied: containers have changed the volume', {
@@ -276,6 +310,10 @@ async function volumePath(
       const isNew = volume.isNew && mayCreateVolumes(record);
       return await host.files.clusterVolumes.open({ ...volume, isNew }, signal);
     }
+    case 'scratch': {
+      const { isInMemory = false, tmpfsSizeBytes: sizeBytes = 0 } = need.mount ?? {};
+      return await host.files.mounts.scratch(task.id, { name: need.source, isInMemory, sizeBytes });
+    }
     case 'anonymous':
       return await host.files.anonymousVolume(task.id, need.key);
     case 'bind':
@@ -320,10 +358,12 @@ async function create(
   const image = record.images.get(container.spec.image);
   if (image === undefined || files === undefined || network === undefined)
     throw new ClusterError('INTERNAL', `task ${task.id} is not prepared`);
+  const resolved = containersOf(task).find(({ name }) => name === container.name) ?? container;
+  const spec = await withPayloadVariables(host, record, resolved.spec);
   record.held ??= host.takeResources(task);
   const plan = containerPlan({
     task,
-    container: containersOf(task).find(({ name }) => name === container.name) ?? container,
+    container: { ...resolved, spec },
     image,
     volumes: record.volumes,
     files,
@@ -353,6 +393,7 @@ async function start(
   signal: AbortSignal,
 ): Promise<void> {
   const id = containerId(record.task.id, container.name);
+  await prepareStartMounts(host, record, container.name);
   if (record.task.spec?.isAtMostOne === true) await host.lease.protect();
   const { pid } = await host.containerCalls.run('normal', signal, () =>
     host.runtime.start(id, signal),

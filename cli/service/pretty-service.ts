@@ -1,6 +1,7 @@
 /** The output of `service inspect --pretty`, in docker's order. */
 import { humanMemory } from '#lib';
-import { FailureActionNames, MountKindNames, filesOf } from '#proto';
+import { FailureActionNames, MountKindNames, filesOf, payloadVariablesOf } from '#proto';
+import { dockerSocketText } from '#proto';
 import { RestartConditionNames, UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
 import type {
   ContainerSpec,
@@ -62,11 +63,15 @@ function containerSection(service: Service): string[] {
       ['Command', container.command.join(' ')],
       ['Args', container.args.join(' ')],
       ['Env', container.env.join(' ')],
+      ['Expand env', container.expandsVariables ? 'yes' : ''],
       ['Dir', container.workingDirectory],
       ['User', container.user],
       ['Read-only', container.isReadOnly ? 'yes' : ''],
       ['Capabilities', capabilities(container.capabilityAdd, container.capabilityDrop)],
       ...runtimeLines(container),
+      ...resourceLines('Reserved', container.resources?.reservations),
+      ...resourceLines('Limit', container.resources?.limits),
+      ['Startup check', healthWord(container.startup)],
       ['Health check', healthWord(container.health)],
       ['Readiness check', healthWord(container.readiness)],
       ...container.postStart.map(({ command }): Line => ['Post-start hook', command.join(' ')]),
@@ -80,9 +85,14 @@ function containerSection(service: Service): string[] {
         (mount): Line => [
           'Mount',
           `${mount.target} (${word(MountKindNames, mount.kind)} ${mount.source}` +
+            `${mount.subpath === '' ? '' : `, subpath ${mount.subpath}`}${mount.isInMemory ? ', in memory' : ''}` +
+            `${mount.isInMemory && mount.tmpfsSizeBytes > 0 ? `, ${humanMemory(mount.tmpfsSizeBytes)}` : ''}` +
             `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''}` +
             `${mount.content === '' ? '' : `, files from secret ${mount.content}`}${mount.isShared ? ', shared' : ''})`,
         ],
+      ),
+      ...payloadVariablesOf(container).map(
+        ({ kind, reference }): Line => [titleCase(kind), `$${reference.env} (${reference.name})`],
       ),
       ...filesOf(container).map(
         ({ kind, reference, path }): Line => [titleCase(kind), `${path} (${reference.name})`],
@@ -93,11 +103,18 @@ function containerSection(service: Service): string[] {
 
 function healthWord(health: HealthCheck | undefined): string {
   if (health === undefined) return '';
-  const { test, intervalMs, timeoutMs, startPeriodMs, startIntervalMs, retries } = health;
-  const times = Object.entries({ intervalMs, timeoutMs, startPeriodMs, startIntervalMs }).flatMap(
-    ([name, ms]) => (ms ? [`${timeWords[name]} ${shortDuration(ms)}`] : []),
+  const { test, intervalMs, timeoutMs, startPeriodMs, startIntervalMs } = health;
+  const { initialDelayMs, retries, successes } = health;
+  const times = Object.entries({
+    intervalMs,
+    timeoutMs,
+    startPeriodMs,
+    startIntervalMs,
+    initialDelayMs,
+  }).flatMap(([name, ms]) => (ms ? [`${timeWords[name]} ${shortDuration(ms)}`] : []));
+  const count = Object.entries({ retries, successes }).flatMap(([name, n]) =>
+    n ? [`${name} ${n}`] : [],
   );
-  const count = retries ? [`retries ${retries}`] : [];
   return [testWord(test), ...times, ...count].join(', ');
 }
 
@@ -106,6 +123,7 @@ const timeWords: Readonly<Record<string, string>> = {
   timeoutMs: 'timeout',
   startPeriodMs: 'start period',
   startIntervalMs: 'start interval',
+  initialDelayMs: 'initial delay',
 };
 
 function testWord(test: HealthCheck['test']): string {
@@ -126,9 +144,10 @@ function testWord(test: HealthCheck['test']): string {
 }
 
 function runtimeLines(container: ContainerSpec): readonly Line[] {
-  const { security, ulimits, devices, oomScoreAdj } = container;
+  const { security, ulimits, devices, oomScoreAdj, dockerSocket: socket } = container;
   const options = [
     security?.noNewPrivileges === true ? 'no-new-privileges' : '',
+    security?.isNonRoot === true ? 'non-root' : '',
     security?.isSeccompUnconfined === true ? 'seccomp=unconfined' : '',
     security?.apparmorProfile ? `apparmor=${security.apparmorProfile}` : '',
     security?.areSystemPathsUnconfined === true ? 'systempaths=unconfined' : '',
@@ -136,6 +155,7 @@ function runtimeLines(container: ContainerSpec): readonly Line[] {
   return [
     ['Init', container.hasInit ? 'yes' : ''],
     ['Privileged', container.isPrivileged ? 'yes' : ''],
+    ['Docker socket', socket ? `${dockerSocketText(socket)} at ${socket.targets.join(' ')}` : ''],
     ['Security options', options.filter((option) => option !== '').join(' ')],
     ['Ulimits', ulimits.map(({ name, soft, hard }) => `${name}=${soft}:${hard}`).join(' ')],
     ['Devices', devices.map(({ source }) => source).join(' ')],
@@ -207,6 +227,10 @@ export function prettyService(
       ['Max per node', placement?.replicasMaxPerNode ? String(placement.replicasMaxPerNode) : ''],
     ]),
     ...containerSection(service),
+    ...section('All containers', [
+      ['Volume group', String(spec?.task?.fsGroup ?? '')],
+      ['Process namespace', spec?.task?.isPidShared === true ? 'shared' : ''],
+    ]),
     ...section('Resources', [
       ...resourceLines('Reserved', resources?.reservations),
       ...resourceLines('Limit', resources?.limits),

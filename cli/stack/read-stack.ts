@@ -3,7 +3,12 @@ import type { Command } from 'commander';
 import type { StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import { readProject } from '#spec/compose/index';
-import type { ComposeProject, ComposeService, ReadProject } from '#spec/compose/index';
+import type {
+  ComposeProject,
+  ComposeService,
+  ProjectFiles,
+  ReadProject,
+} from '#spec/compose/index';
 import { projectFiles } from './project-files-io.ts';
 import { collect, flagOf } from '../flags/shared-flags.ts';
 import type { SupportReport } from '#spec/compose/check-support';
@@ -20,6 +25,8 @@ import { warner } from '../cli.ts';
 import type { LocalFile } from '#spec/compose/local-file';
 import { fullName } from '#spec/compose/only-services';
 import { buildImages, imageOfService } from '../image/build/build-images.ts';
+import { readDeployedSockets } from '#client/stack/deployed-sockets';
+import { mountsDockerSocket } from '#spec/compose/convert/docker-socket';
 
 export interface ProjectFlags {
   readonly composeFile?: readonly string[];
@@ -47,7 +54,7 @@ export function addProjectFlags(command: Command): void {
     );
 }
 
-type ClusterFacts = Pick<Sources, 'deployed' | 'proxies'>;
+type ClusterFacts = Pick<Sources, 'deployed' | 'proxies' | 'sockets'>;
 
 export interface ReadStack {
   readonly project: ComposeProject;
@@ -72,6 +79,9 @@ export async function readStack(
   const connection = await cli.connect();
   const cluster = {
     deployed: await readDeployedStack(connection, read.project.name, hasBinds),
+    sockets: mountsDockerSocket(read.project)
+      ? await readDeployedSockets(connection, read.project.name)
+      : undefined,
     proxies: hasRouters(read.project)
       ? await readDeployedProxies(connection, read.project.name)
       : undefined,
@@ -89,6 +99,7 @@ export async function readFiles(
   cli: Cli,
   name: string | undefined,
   flags: ProjectFlags,
+  files: ProjectFiles = projectFiles(cli.signal),
 ): Promise<ReadProject> {
   const request = {
     files: flags.composeFile ?? [],
@@ -100,7 +111,7 @@ export async function readFiles(
     ...(flags.projectDirectory === undefined ? {} : { projectFolder: flags.projectDirectory }),
     ...(name === undefined ? {} : { name }),
   };
-  const read = await readProject(request, projectFiles(cli.signal));
+  const read = await readProject(request, files);
   return { ...read, project: withUsedObjects(read.project) };
 }
 

@@ -8,8 +8,11 @@ import {
   StackSpec,
   StackState,
   VolumeSpec,
+  dockerSocketText,
+  dockerSocketsOf,
 } from '#proto';
 import type { FileReference, MessageCodec, Service, Stack, StackRevision } from '#proto';
+import { namespaceLabel } from '#spec/namespace';
 import type { FileKind } from '../objects/refs.ts';
 import { servicesWith } from '../secrets/file-users.ts';
 import { withNames } from '../stacks/baseline.ts';
@@ -44,8 +47,23 @@ export interface Change<T extends TableName = TableName> {
 const changesOf = <T extends TableName>(all: readonly Change[], table: T): readonly Change<T>[] =>
   all.filter((one) => one.table === table) as unknown as readonly Change<T>[];
 
+/** Nobody gets more through a task's socket than they have, not even with the host permission. */
+function requireSocketRights(scope: Scope, spec: ServiceSpec | undefined, action: string): void {
+  const socket = dockerSocketsOf(spec?.task).find((one) => !scope.holds(one, stackOf(spec)));
+  if (socket === undefined) return;
+  const text = dockerSocketText(socket);
+  const role = text.replace(/:.*/, '');
+  const where = socket.isClusterWide ? 'the whole cluster' : 'its stack';
+  throw new ClusterError(
+    'PERMISSION_DENIED',
+    `service ${spec?.name} has --docker-socket ${text}, so ${action} needs the role ${role} for ${where}: ask an admin of the cluster`,
+    { details: { role } },
+  );
+}
+
 /** PERMISSION_DENIED if a service with this spec has a setting that the caller could not have given it. */
 export function requireUnlocked(scope: Scope, spec: ServiceSpec | undefined, action: string): void {
+  requireSocketRights(scope, spec, action);
   const need = scope.hasHost(stackOf(spec)) ? undefined : lockOf(scope, spec);
   if (need === undefined) return;
   const what = need.what.replace(/,$/, '');
@@ -123,6 +141,7 @@ function checkSpec(
   const stack = stackOf(spec);
   const known = stackOf(before) === stack ? before : undefined;
   if (known === undefined) checkName(scope, object, spec);
+  requireSocketRights(scope, spec, 'deploying it');
   const uses = usesOf(ServiceSpec, spec);
   scope.require(stack, object, needsOf(scope, spec, uses));
   const added = addedUses(uses, usesOf(ServiceSpec, known));
@@ -198,6 +217,13 @@ function checkObject<T extends Labelled>(
   const [stack, object] = [stackOf(after), `${type} ${after.name}`];
   const known = stackOf(before) === stack ? before : undefined;
   if (known === undefined) checkName(scope, object, after);
+  // The namespace's other stacks would take it for the Secret, ConfigMap or claim that they refer to.
+  const namespace = after.labels[namespaceLabel];
+  if (namespace !== undefined && namespace !== known?.labels[namespaceLabel])
+    if (!scope.deploys(namespace)) {
+      const need = onStacks(`the namespace ${namespace}`, 'use one with the name of your stack');
+      scope.require(stack, object, [{ ...need, field: 'spec.labels' }]);
+    }
   const added = addedUses(usesOf(codec, after), usesOf(codec, known));
   scope.require(stack, object, needsOf(scope, after, added));
 }

@@ -35,7 +35,11 @@ export type Reference =
   | { readonly kind: 'secret' | 'config'; readonly file: FileReference }
   | { readonly kind: 'network'; readonly attachment: NetworkAttachmentConfig }
   | { readonly kind: 'volume'; readonly mount: Mount }
-  | { readonly kind: 'image' | 'service' | 'stack' | 'nameserver'; readonly name: string }
+  | { readonly kind: 'socket'; readonly socket: proto.DockerSocket }
+  | {
+      readonly kind: 'image' | 'service' | 'stack' | 'nameserver' | 'dnsName';
+      readonly name: string;
+    }
   | { readonly kind: 'port'; readonly port: PortConfig }
   | { readonly kind: 'placement'; readonly placement: Placement }
   | { readonly kind: 'backup'; readonly backup: VolumeBackupPolicy };
@@ -118,7 +122,8 @@ function ulimitNeed({ name, hard }: Ulimit): Found {
 function mountAccess(mount: Mount): Found {
   const { kind, source } = mount;
   if (kind === MountKind.BIND) return onNode(`the bind mount of ${quoted(source)}`, 'use a volume');
-  return kind !== MountKind.TMPFS && source !== '' && { kind: 'volume', mount };
+  const isOwn = kind === MountKind.TMPFS || kind === MountKind.SCRATCH;
+  return !isOwn && source !== '' && { kind: 'volume', mount };
 }
 
 const defaultBridge = onStacks(
@@ -150,7 +155,7 @@ const sharing = (labels: Readonly<Record<string, string>>): Found =>
 
 /** By the name of the message type. The names of objects, and the stack in their labels, are checked in changes.ts. */
 export const classifications: ReadonlyMap<string, Classification> = new Map([
-  fields(proto.StackSpec, 'labels', {}, 'name'),
+  fields(proto.StackSpec, 'labels', {}, 'name namespace'),
   fields(proto.StackSecret, 'isKept', {}, 'data'),
   fields(proto.StackConfig, 'isKept', {}, 'data'),
   fields(proto.ChartRelease, 'name version appVersion values'),
@@ -161,7 +166,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
 
   fields(
     proto.NetworkSpec,
-    'driver isIpv6 isInternal isAttachable isEncrypted isIsolated mtu',
+    'driver isIpv6 isInternal isAttachable isEncrypted isIsolated mtu namespace',
     { labels: sharing },
     'name',
   ),
@@ -219,6 +224,9 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     service: (name) => ({ kind: 'service', name }),
   }),
   fields(proto.EndpointSpec, 'mode sessionAffinitySeconds'),
+  fields(proto.MappedPort, 'name protocol port targetPort'),
+  // The target is resolved with the rights of the task that asks.
+  fields(proto.DnsName, 'kind taskPrefix target', { name: (name) => ({ kind: 'dnsName', name }) }),
   fields(
     proto.PortConfig,
     'name targetPort',
@@ -227,13 +235,13 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   ),
 
   // The host name and the host entries are written to the task's own files.
-  fields(proto.TaskSpec, 'forceUpdate hostname hosts isAtMostOne', {
+  fields(proto.TaskSpec, 'forceUpdate domainName hostname hosts isAtMostOne fsGroup isPidShared', {
     networks: (networks) => networks.length === 0 && defaultBridge,
     placement: (placement) => ({ kind: 'placement', placement }),
   }),
   fields(
     proto.NetworkAttachmentConfig,
-    '',
+    'isIsolated',
     { network: (_, attachment) => networkAccess(attachment) },
     'aliases addresses',
   ),
@@ -254,11 +262,12 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     proto.ContainerSpec,
     // The agent drops the labels that it or containerd would interpret.
     `name command args env labels workingDirectory user groups isReadOnly capabilityDrop stopSignal tty
-     hasInit isAttached isSidecar`,
+     hasInit isAttached isSidecar expandsVariables`,
     {
       image: (name) => ({ kind: 'image', name }),
       secrets: (files) => files.map((file) => ({ kind: 'secret', file })),
       configs: (files) => files.map((file) => ({ kind: 'config', file })),
+      dockerSocket: (socket) => ({ kind: 'socket', socket }),
       isPrivileged: (isSet) => isSet && onNode('--privileged'),
       capabilityAdd: (names) =>
         names.map(
@@ -274,21 +283,23 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
         ms > gracePeriodMsMax && onNode('--stop-grace-period above 1h', 'shorten it'),
     },
   ),
+  fields(proto.DockerSocket, 'targets', {}, 'role isClusterWide'),
   fields(proto.RegistryAuth, 'username password identityToken'),
-  fields(proto.FileReference, 'target uid gid mode', {}, 'source name'),
+  fields(proto.FileReference, 'target uid gid mode env', {}, 'source name'),
   fields(proto.Ulimit, 'soft', { hard: (_, ulimit) => ulimitNeed(ulimit) }, 'name'),
   fields(proto.DeviceMapping, 'target access', {
     source: (source) => onNode(`--device ${quoted(source)}`),
   }),
-  fields(proto.SecurityOptions, 'noNewPrivileges', {
+  fields(proto.SecurityOptions, 'noNewPrivileges isNonRoot', {
     isSeccompUnconfined: (isSet) => isSet && onNode('--security-opt seccomp=unconfined'),
     apparmorProfile: (name) => name !== '' && onNode(`--security-opt apparmor=${name}`),
     areSystemPathsUnconfined: (isSet) => isSet && onNode('--security-opt systempaths=unconfined'),
   }),
   fields(
     proto.Mount,
-    // Content is copied without following links.
-    'target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared',
+    // Content is copied, and a subpath is opened, without following links.
+    `target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared subpath
+     isInMemory`,
     {
       source: (_, mount) => mountAccess(mount),
       // Another container could replace the file with a link, which the runtime would follow on the node.
@@ -302,7 +313,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.LifecycleHook, 'command user workingDirectory env'),
   fields(
     proto.HealthCheck,
-    'tcpPort isDisabled intervalMs timeoutMs startPeriodMs startIntervalMs retries',
+    'tcpPort isDisabled intervalMs timeoutMs startPeriodMs startIntervalMs retries initialDelayMs successes',
   ),
   fields(proto.HealthCommand, 'args isShell'),
   fields(proto.HttpHealthTest, 'port path isHttps headers'),

@@ -32,7 +32,7 @@ import {
 import { createNetwork } from '../networks/write-network.ts';
 import { removeWithRevisions, reviseService } from '../objects/revisions.ts';
 import { withoutRun } from '../orchestrator/job-runs.ts';
-import { withoutSecondRun } from '../orchestrator/run-once.ts';
+import { hasFinished, withoutSecondRun } from '../orchestrator/run-once.ts';
 import { hasFailedForGood } from '../orchestrator/service-progress.ts';
 import { resumedStatus } from '../services/update-status.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
@@ -42,6 +42,7 @@ import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
+import { isRepeated, isSameManifest, joinNamespace, requireOwnNames } from './namespaces.ts';
 import { attachAuthServers } from '../services/service-routes.ts';
 
 const { CREATED, UPDATED, UNCHANGED, REMOVED } = StackChangeKind;
@@ -88,6 +89,7 @@ class StackWriter {
 
   write(): void {
     const { networks, volumes, secrets, configs, services } = this.#content.spec;
+    this.changes.push(...joinNamespace(this.#tx, this.#content.spec, () => this.#newId()));
     for (const spec of networks) this.#note('network', spec, () => this.#network(spec));
     for (const { spec, data } of secrets)
       if (spec !== undefined) this.#note('secret', spec, () => this.#file('secret', spec, data));
@@ -98,7 +100,9 @@ class StackWriter {
     this.#removeServices();
     const before = services.map(({ name }) => this.#tx.serviceByName(name)?.spec);
     this.#services(services);
-    if (this.#content.rollback === undefined) this.#checkCertificates(before);
+    if (this.#content.rollback !== undefined) return;
+    this.#checkCertificates(before);
+    requireOwnNames(this.#tx, this.#content.spec);
   }
 
   /** `before`: the former specs of the services. */
@@ -231,7 +235,7 @@ class StackWriter {
       this.#note('service', spec, () => {
         if (created.has(spec.name)) return this.#createService(spec);
         const kind = this.#updateService(spec);
-        if (kind === UNCHANGED && isUnscheduledJob(spec)) jobs.push(spec.name);
+        if (kind === UNCHANGED && isUnscheduledJob(spec) && isRepeated(spec)) jobs.push(spec.name);
         return kind;
       });
     for (const { name } of specs) {
@@ -310,6 +314,15 @@ class StackWriter {
       return UPDATED;
     }
     const { rollback } = this.#content;
+    const isSameRun = isSameManifest(old, given) && !present.isRemoving && rollback === undefined;
+    // Any other task spec would start a finished Pod again.
+    if (isSameRun && hasFinished(present, tx.tasksOfService(present.id))) {
+      const spec = { ...specAfter(tx, present, given), task: old.task };
+      if (isSame(spec, old)) return UNCHANGED;
+      const next = serviceAfter(present, { spec, imageDigests: present.imageDigests, nowMs });
+      reviseService(tx, present, withoutUnusedPorts(next), nowMs);
+      return UPDATED;
+    }
     const wanted = withForcedUpdates(
       specAfter(tx, present, rollback === undefined ? given : withCurrentLogin(given, old)),
       old,
@@ -344,6 +357,16 @@ class StackWriter {
       nowMs,
       rollback: isReplacing || isNotRun ? rollback : undefined,
     });
+    // A new label, or another hook to wait for, is no reason to run it again.
+    const bare = (one: ServiceSpec): ServiceSpec => ({ ...one, labels: {}, dependsOn: [] });
+    const isSameJob =
+      isUnscheduledJob(spec) &&
+      ((!isReplacing && isSame(bare(spec), bare(old))) ||
+        (isSameRun && !isSkipped(present) && !hasFailedForGood(present, [])));
+    if (isSameJob && !isRepeated(spec) && !present.isRemoving && rollback === undefined) {
+      reviseService(tx, present, { ...next, jobStatus: present.jobStatus }, nowMs);
+      return UPDATED;
+    }
     const waiting = isReplacing || isJobSpec(spec) ? waitingForAll(spec) : present.dependencyStatus;
     const wasStopped = present.dependencyStatus?.wasStopped === true;
     const dependencyStatus =
@@ -418,11 +441,14 @@ export function startRemoval(tx: WriteTransaction, service: Service): void {
   });
 }
 
-/** For plans: removes the services that the leader would remove at the end of a deployment with these changes. */
+/** For plans: removes the objects that the leader would remove at the end of a deployment with these changes. */
 export function removeListed(tx: WriteTransaction, changes: readonly StackChange[]): void {
   for (const { kind, type, name } of changes) {
     const service = type === 'service' && kind === REMOVED ? tx.serviceByName(name) : undefined;
     if (service !== undefined && !service.isRemoving) startRemoval(tx, service);
+    if (kind !== REMOVED || (type !== 'secret' && type !== 'config')) continue;
+    const file = tx.byName(type, name);
+    if (file !== undefined) tx.update(type, { ...file, isReplaced: true });
   }
 }
 

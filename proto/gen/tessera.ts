@@ -7,23 +7,6 @@ import type { Extended } from '../unknown-fields.ts';
 import type { MessageCodec, Mutable } from '../codec.ts';
 
 
-export const Role = {
-  NONE: 0,
-  VIEWER: 1,
-  OPERATOR: 2,
-  DEPLOYER: 3,
-  ADMIN: 4,
-} as const;
-export type Role = (typeof Role)[keyof typeof Role];
-export const RoleNames: Readonly<Record<number, string>> = {
-  0: 'NONE',
-  1: 'VIEWER',
-  2: 'OPERATOR',
-  3: 'DEPLOYER',
-  4: 'ADMIN',
-};
-
-
 export const CredentialKind = {
   INVITATION: 0,
   DEVICE: 1,
@@ -518,11 +501,44 @@ export const EndpointModeNames: Readonly<Record<number, string>> = {
 };
 
 
+export const DnsNameKind = {
+  VIP: 0,
+  HEADLESS: 1,
+  HEADLESS_ALL: 2,
+  EXTERNAL: 3,
+} as const;
+export type DnsNameKind = (typeof DnsNameKind)[keyof typeof DnsNameKind];
+export const DnsNameKindNames: Readonly<Record<number, string>> = {
+  0: 'VIP',
+  1: 'HEADLESS',
+  2: 'HEADLESS_ALL',
+  3: 'EXTERNAL',
+};
+
+
+export const Role = {
+  NONE: 0,
+  VIEWER: 1,
+  OPERATOR: 2,
+  DEPLOYER: 3,
+  ADMIN: 4,
+} as const;
+export type Role = (typeof Role)[keyof typeof Role];
+export const RoleNames: Readonly<Record<number, string>> = {
+  0: 'NONE',
+  1: 'VIEWER',
+  2: 'OPERATOR',
+  3: 'DEPLOYER',
+  4: 'ADMIN',
+};
+
+
 export const MountKind = {
   BIND: 0,
   VOLUME: 1,
   TMPFS: 2,
   CLUSTER: 3,
+  SCRATCH: 4,
 } as const;
 export type MountKind = (typeof MountKind)[keyof typeof MountKind];
 export const MountKindNames: Readonly<Record<number, string>> = {
@@ -530,6 +546,7 @@ export const MountKindNames: Readonly<Record<number, string>> = {
   1: 'VOLUME',
   2: 'TMPFS',
   3: 'CLUSTER',
+  4: 'SCRATCH',
 };
 
 
@@ -15877,6 +15894,10 @@ export interface NetworkService {
   readonly sessionAffinitySeconds: number;
   readonly allowFromIds: readonly string[];
   readonly routedPorts: readonly number[];
+  readonly isIsolated: boolean;
+  readonly portMap: readonly MappedPort[];
+  readonly dnsNames: readonly DnsName[];
+  readonly isGuest: boolean;
 }
 export const NetworkService: MessageCodec<NetworkService> = {
   typeName: 'tessera.v1.NetworkService',
@@ -15892,9 +15913,13 @@ export const NetworkService: MessageCodec<NetworkService> = {
     { name: 'sessionAffinitySeconds', number: 9, type: 'uint32', shape: 'one' },
     { name: 'allowFromIds', number: 10, type: 'string', shape: 'list' },
     { name: 'routedPorts', number: 11, type: 'uint32', shape: 'list' },
+    { name: 'isIsolated', number: 300, type: 'bool', shape: 'one' },
+    { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
+    { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
+    { name: 'isGuest', number: 332, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], ...init };
+    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], isIsolated: false, portMap: [], dnsNames: [], isGuest: false, ...init };
   },
   write(m, w) {
     if (m.networkId !== '') w.uint32(10).string(m.networkId);
@@ -15912,6 +15937,10 @@ export const NetworkService: MessageCodec<NetworkService> = {
       for (const v of m.routedPorts) w.uint32(v);
       w.ldelim();
     }
+    if (m.isIsolated !== false) w.uint32(2400).bool(m.isIsolated);
+    for (const v of m.portMap) MappedPort.write(v, w.uint32(2642).fork()).ldelim();
+    for (const v of m.dnsNames) DnsName.write(v, w.uint32(2650).fork()).ldelim();
+    if (m.isGuest !== false) w.uint32(2656).bool(m.isGuest);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15959,6 +15988,18 @@ export const NetworkService: MessageCodec<NetworkService> = {
             const stop = r.uint32() + r.pos;
             while (r.pos < stop) m.routedPorts.push(r.uint32());
           } else m.routedPorts.push(r.uint32());
+          break;
+        case 300:
+          m.isIsolated = r.bool();
+          break;
+        case 330:
+          m.portMap.push(MappedPort.read(r, r.uint32() + r.pos));
+          break;
+        case 331:
+          m.dnsNames.push(DnsName.read(r, r.uint32() + r.pos));
+          break;
+        case 332:
+          m.isGuest = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -22444,6 +22485,7 @@ export interface NetworkSpec {
   readonly isEncrypted: boolean;
   readonly isIsolated: boolean;
   readonly mtu: number;
+  readonly namespace: string;
 }
 export const NetworkSpec: MessageCodec<NetworkSpec> = {
   typeName: 'tessera.v1.NetworkSpec',
@@ -22458,9 +22500,10 @@ export const NetworkSpec: MessageCodec<NetworkSpec> = {
     { name: 'isEncrypted', number: 8, type: 'bool', shape: 'one' },
     { name: 'isIsolated', number: 9, type: 'bool', shape: 'one' },
     { name: 'mtu', number: 10, type: 'uint32', shape: 'one' },
+    { name: 'namespace', number: 330, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', labels: {}, driver: 0, subnets: [], isIpv6: false, isInternal: false, isAttachable: false, isEncrypted: false, isIsolated: false, mtu: 0, ...init };
+    return { name: '', labels: {}, driver: 0, subnets: [], isIpv6: false, isInternal: false, isAttachable: false, isEncrypted: false, isIsolated: false, mtu: 0, namespace: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -22478,6 +22521,7 @@ export const NetworkSpec: MessageCodec<NetworkSpec> = {
     if (m.isEncrypted !== false) w.uint32(64).bool(m.isEncrypted);
     if (m.isIsolated !== false) w.uint32(72).bool(m.isIsolated);
     if (m.mtu !== 0) w.uint32(80).uint32(m.mtu);
+    if (m.namespace !== '') w.uint32(2642).string(m.namespace);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22519,6 +22563,9 @@ export const NetworkSpec: MessageCodec<NetworkSpec> = {
           break;
         case 10:
           m.mtu = r.uint32();
+          break;
+        case 330:
+          m.namespace = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25072,6 +25119,8 @@ export interface EndpointSpec {
   readonly ports: readonly PortConfig[];
   readonly mode: EndpointMode;
   readonly sessionAffinitySeconds: number;
+  readonly portMap: readonly MappedPort[];
+  readonly dnsNames: readonly DnsName[];
 }
 export const EndpointSpec: MessageCodec<EndpointSpec> = {
   typeName: 'tessera.v1.EndpointSpec',
@@ -25079,14 +25128,18 @@ export const EndpointSpec: MessageCodec<EndpointSpec> = {
     { name: 'ports', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => PortConfig as MessageCodec<never> },
     { name: 'mode', number: 2, type: 'object', shape: 'one', names: EndpointModeNames },
     { name: 'sessionAffinitySeconds', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
+    { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
   ],
   create(init) {
-    return { ports: [], mode: 0, sessionAffinitySeconds: 0, ...init };
+    return { ports: [], mode: 0, sessionAffinitySeconds: 0, portMap: [], dnsNames: [], ...init };
   },
   write(m, w) {
     for (const v of m.ports) PortConfig.write(v, w.uint32(10).fork()).ldelim();
     if (m.mode !== 0) w.uint32(16).int32(m.mode);
     if (m.sessionAffinitySeconds !== 0) w.uint32(24).uint32(m.sessionAffinitySeconds);
+    for (const v of m.portMap) MappedPort.write(v, w.uint32(2642).fork()).ldelim();
+    for (const v of m.dnsNames) DnsName.write(v, w.uint32(2650).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25108,6 +25161,12 @@ export const EndpointSpec: MessageCodec<EndpointSpec> = {
         case 3:
           m.sessionAffinitySeconds = r.uint32();
           break;
+        case 330:
+          m.portMap.push(MappedPort.read(r, r.uint32() + r.pos));
+          break;
+        case 331:
+          m.dnsNames.push(DnsName.read(r, r.uint32() + r.pos));
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25120,10 +25179,127 @@ export const EndpointSpec: MessageCodec<EndpointSpec> = {
   },
 };
 
+export interface MappedPort {
+  readonly name: string;
+  readonly protocol: Protocol;
+  readonly port: number;
+  readonly targetPort: number;
+}
+export const MappedPort: MessageCodec<MappedPort> = {
+  typeName: 'tessera.v1.MappedPort',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'protocol', number: 2, type: 'object', shape: 'one', names: ProtocolNames },
+    { name: 'port', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'targetPort', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', protocol: 0, port: 0, targetPort: 0, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.protocol !== 0) w.uint32(16).int32(m.protocol);
+    if (m.port !== 0) w.uint32(24).uint32(m.port);
+    if (m.targetPort !== 0) w.uint32(32).uint32(m.targetPort);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MappedPort.write, m);
+  },
+  read(r, end) {
+    const m = MappedPort.create() as Mutable<MappedPort>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.protocol = r.int32() as Protocol;
+          break;
+        case 3:
+          m.port = r.uint32();
+          break;
+        case 4:
+          m.targetPort = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MappedPort;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MappedPort.read(r, r.len);
+  },
+};
+
+export interface DnsName {
+  readonly name: string;
+  readonly kind: DnsNameKind;
+  readonly taskPrefix: string;
+  readonly target: string;
+}
+export const DnsName: MessageCodec<DnsName> = {
+  typeName: 'tessera.v1.DnsName',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'kind', number: 2, type: 'object', shape: 'one', names: DnsNameKindNames },
+    { name: 'taskPrefix', number: 3, type: 'string', shape: 'one' },
+    { name: 'target', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', kind: 0, taskPrefix: '', target: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.kind !== 0) w.uint32(16).int32(m.kind);
+    if (m.taskPrefix !== '') w.uint32(26).string(m.taskPrefix);
+    if (m.target !== '') w.uint32(34).string(m.target);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsName.write, m);
+  },
+  read(r, end) {
+    const m = DnsName.create() as Mutable<DnsName>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.kind = r.int32() as DnsNameKind;
+          break;
+        case 3:
+          m.taskPrefix = r.string();
+          break;
+        case 4:
+          m.target = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsName;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsName.read(r, r.len);
+  },
+};
+
 export interface NetworkAttachmentConfig {
   readonly network: string;
   readonly aliases: readonly string[];
   readonly addresses: readonly string[];
+  readonly isIsolated: boolean;
 }
 export const NetworkAttachmentConfig: MessageCodec<NetworkAttachmentConfig> = {
   typeName: 'tessera.v1.NetworkAttachmentConfig',
@@ -25131,14 +25307,16 @@ export const NetworkAttachmentConfig: MessageCodec<NetworkAttachmentConfig> = {
     { name: 'network', number: 1, type: 'string', shape: 'one' },
     { name: 'aliases', number: 2, type: 'string', shape: 'list' },
     { name: 'addresses', number: 3, type: 'string', shape: 'list' },
+    { name: 'isIsolated', number: 300, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { network: '', aliases: [], addresses: [], ...init };
+    return { network: '', aliases: [], addresses: [], isIsolated: false, ...init };
   },
   write(m, w) {
     if (m.network !== '') w.uint32(10).string(m.network);
     for (const v of m.aliases) w.uint32(18).string(v);
     for (const v of m.addresses) w.uint32(26).string(v);
+    if (m.isIsolated !== false) w.uint32(2400).bool(m.isIsolated);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25159,6 +25337,9 @@ export const NetworkAttachmentConfig: MessageCodec<NetworkAttachmentConfig> = {
           break;
         case 3:
           m.addresses.push(r.string());
+          break;
+        case 300:
+          m.isIsolated = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25236,6 +25417,9 @@ export interface TaskSpec {
   readonly dns?: DnsConfig | undefined;
   readonly hosts: readonly string[];
   readonly isAtMostOne: boolean;
+  readonly fsGroup?: number | undefined;
+  readonly isPidShared: boolean;
+  readonly domainName: string;
 }
 export const TaskSpec: MessageCodec<TaskSpec> = {
   typeName: 'tessera.v1.TaskSpec',
@@ -25251,9 +25435,12 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     { name: 'dns', number: 9, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsConfig as MessageCodec<never> },
     { name: 'hosts', number: 10, type: 'string', shape: 'list' },
     { name: 'isAtMostOne', number: 20, type: 'bool', shape: 'one' },
+    { name: 'fsGroup', number: 370, type: 'uint32', shape: 'one' },
+    { name: 'isPidShared', number: 371, type: 'bool', shape: 'one' },
+    { name: 'domainName', number: 330, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, ...init };
+    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, domainName: '', ...init };
   },
   write(m, w) {
     for (const v of m.containers) ContainerSpec.write(v, w.uint32(10).fork()).ldelim();
@@ -25267,6 +25454,9 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     if (m.dns !== undefined) DnsConfig.write(m.dns, w.uint32(74).fork()).ldelim();
     for (const v of m.hosts) w.uint32(82).string(v);
     if (m.isAtMostOne !== false) w.uint32(160).bool(m.isAtMostOne);
+    if (m.fsGroup !== undefined) w.uint32(2960).uint32(m.fsGroup);
+    if (m.isPidShared !== false) w.uint32(2968).bool(m.isPidShared);
+    if (m.domainName !== '') w.uint32(2642).string(m.domainName);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25312,6 +25502,15 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
         case 20:
           m.isAtMostOne = r.bool();
           break;
+        case 370:
+          m.fsGroup = r.uint32();
+          break;
+        case 371:
+          m.isPidShared = r.bool();
+          break;
+        case 330:
+          m.domainName = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25349,6 +25548,7 @@ export interface ContainerSpec {
   readonly security?: SecurityOptions | undefined;
   readonly isPrivileged: boolean;
   readonly devices: readonly DeviceMapping[];
+  readonly dockerSocket?: DockerSocket | undefined;
   readonly secrets: readonly FileReference[];
   readonly configs: readonly FileReference[];
   readonly health?: HealthCheck | undefined;
@@ -25357,6 +25557,9 @@ export interface ContainerSpec {
   readonly isSidecar: boolean;
   readonly postStart: readonly LifecycleHook[];
   readonly preStop: readonly LifecycleHook[];
+  readonly expandsVariables: boolean;
+  readonly startup?: HealthCheck | undefined;
+  readonly resources?: ResourceRequirements | undefined;
 }
 export const ContainerSpec: MessageCodec<ContainerSpec> = {
   typeName: 'tessera.v1.ContainerSpec',
@@ -25385,6 +25588,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     { name: 'security', number: 43, type: 'object', shape: 'one', message: (): MessageCodec<never> => SecurityOptions as MessageCodec<never> },
     { name: 'isPrivileged', number: 44, type: 'bool', shape: 'one' },
     { name: 'devices', number: 45, type: 'object', shape: 'list', message: (): MessageCodec<never> => DeviceMapping as MessageCodec<never> },
+    { name: 'dockerSocket', number: 390, type: 'object', shape: 'one', message: (): MessageCodec<never> => DockerSocket as MessageCodec<never> },
     { name: 'secrets', number: 60, type: 'object', shape: 'list', message: (): MessageCodec<never> => FileReference as MessageCodec<never> },
     { name: 'configs', number: 61, type: 'object', shape: 'list', message: (): MessageCodec<never> => FileReference as MessageCodec<never> },
     { name: 'health', number: 70, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthCheck as MessageCodec<never> },
@@ -25393,9 +25597,12 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     { name: 'isSidecar', number: 86, type: 'bool', shape: 'one' },
     { name: 'postStart', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => LifecycleHook as MessageCodec<never> },
     { name: 'preStop', number: 91, type: 'object', shape: 'list', message: (): MessageCodec<never> => LifecycleHook as MessageCodec<never> },
+    { name: 'expandsVariables', number: 350, type: 'bool', shape: 'one' },
+    { name: 'startup', number: 351, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthCheck as MessageCodec<never> },
+    { name: 'resources', number: 352, type: 'object', shape: 'one', message: (): MessageCodec<never> => ResourceRequirements as MessageCodec<never> },
   ],
   create(init) {
-    return { name: '', image: '', command: [], args: [], env: [], labels: {}, workingDirectory: '', user: '', groups: [], mounts: [], isReadOnly: false, capabilityAdd: [], capabilityDrop: [], stopSignal: '', tty: false, sysctls: {}, hasInit: false, ulimits: [], oomScoreAdj: 0, isPrivileged: false, devices: [], secrets: [], configs: [], isAttached: false, isSidecar: false, postStart: [], preStop: [], ...init };
+    return { name: '', image: '', command: [], args: [], env: [], labels: {}, workingDirectory: '', user: '', groups: [], mounts: [], isReadOnly: false, capabilityAdd: [], capabilityDrop: [], stopSignal: '', tty: false, sysctls: {}, hasInit: false, ulimits: [], oomScoreAdj: 0, isPrivileged: false, devices: [], secrets: [], configs: [], isAttached: false, isSidecar: false, postStart: [], preStop: [], expandsVariables: false, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -25432,6 +25639,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     if (m.security !== undefined) SecurityOptions.write(m.security, w.uint32(346).fork()).ldelim();
     if (m.isPrivileged !== false) w.uint32(352).bool(m.isPrivileged);
     for (const v of m.devices) DeviceMapping.write(v, w.uint32(362).fork()).ldelim();
+    if (m.dockerSocket !== undefined) DockerSocket.write(m.dockerSocket, w.uint32(3122).fork()).ldelim();
     for (const v of m.secrets) FileReference.write(v, w.uint32(482).fork()).ldelim();
     for (const v of m.configs) FileReference.write(v, w.uint32(490).fork()).ldelim();
     if (m.health !== undefined) HealthCheck.write(m.health, w.uint32(562).fork()).ldelim();
@@ -25440,6 +25648,9 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     if (m.isSidecar !== false) w.uint32(688).bool(m.isSidecar);
     for (const v of m.postStart) LifecycleHook.write(v, w.uint32(722).fork()).ldelim();
     for (const v of m.preStop) LifecycleHook.write(v, w.uint32(730).fork()).ldelim();
+    if (m.expandsVariables !== false) w.uint32(2800).bool(m.expandsVariables);
+    if (m.startup !== undefined) HealthCheck.write(m.startup, w.uint32(2810).fork()).ldelim();
+    if (m.resources !== undefined) ResourceRequirements.write(m.resources, w.uint32(2818).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25524,6 +25735,9 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
         case 45:
           m.devices.push(DeviceMapping.read(r, r.uint32() + r.pos));
           break;
+        case 390:
+          m.dockerSocket = DockerSocket.read(r, r.uint32() + r.pos);
+          break;
         case 60:
           m.secrets.push(FileReference.read(r, r.uint32() + r.pos));
           break;
@@ -25548,6 +25762,15 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
         case 91:
           m.preStop.push(LifecycleHook.read(r, r.uint32() + r.pos));
           break;
+        case 350:
+          m.expandsVariables = r.bool();
+          break;
+        case 351:
+          m.startup = HealthCheck.read(r, r.uint32() + r.pos);
+          break;
+        case 352:
+          m.resources = ResourceRequirements.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25557,6 +25780,58 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ContainerSpec.read(r, r.len);
+  },
+};
+
+export interface DockerSocket {
+  readonly targets: readonly string[];
+  readonly role: Role;
+  readonly isClusterWide: boolean;
+}
+export const DockerSocket: MessageCodec<DockerSocket> = {
+  typeName: 'tessera.v1.DockerSocket',
+  fields: [
+    { name: 'targets', number: 1, type: 'string', shape: 'list' },
+    { name: 'role', number: 2, type: 'object', shape: 'one', names: RoleNames },
+    { name: 'isClusterWide', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { targets: [], role: 0, isClusterWide: false, ...init };
+  },
+  write(m, w) {
+    for (const v of m.targets) w.uint32(10).string(v);
+    if (m.role !== 0) w.uint32(16).int32(m.role);
+    if (m.isClusterWide !== false) w.uint32(24).bool(m.isClusterWide);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DockerSocket.write, m);
+  },
+  read(r, end) {
+    const m = DockerSocket.create() as Mutable<DockerSocket>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.targets.push(r.string());
+          break;
+        case 2:
+          m.role = r.int32() as Role;
+          break;
+        case 3:
+          m.isClusterWide = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DockerSocket;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DockerSocket.read(r, r.len);
   },
 };
 
@@ -25625,6 +25900,7 @@ export interface FileReference {
   readonly uid: number;
   readonly gid: number;
   readonly mode?: number | undefined;
+  readonly env: string;
 }
 export const FileReference: MessageCodec<FileReference> = {
   typeName: 'tessera.v1.FileReference',
@@ -25635,9 +25911,10 @@ export const FileReference: MessageCodec<FileReference> = {
     { name: 'uid', number: 4, type: 'uint32', shape: 'one' },
     { name: 'gid', number: 5, type: 'uint32', shape: 'one' },
     { name: 'mode', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'env', number: 350, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { source: '', name: '', target: '', uid: 0, gid: 0, ...init };
+    return { source: '', name: '', target: '', uid: 0, gid: 0, env: '', ...init };
   },
   write(m, w) {
     if (m.source !== '') w.uint32(10).string(m.source);
@@ -25646,6 +25923,7 @@ export const FileReference: MessageCodec<FileReference> = {
     if (m.uid !== 0) w.uint32(32).uint32(m.uid);
     if (m.gid !== 0) w.uint32(40).uint32(m.gid);
     if (m.mode !== undefined) w.uint32(48).uint32(m.mode);
+    if (m.env !== '') w.uint32(2802).string(m.env);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25676,6 +25954,9 @@ export const FileReference: MessageCodec<FileReference> = {
         case 6:
           m.mode = r.uint32();
           break;
+        case 350:
+          m.env = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25694,6 +25975,8 @@ export interface HealthCheck {
   readonly startPeriodMs?: number | undefined;
   readonly startIntervalMs?: number | undefined;
   readonly retries?: number | undefined;
+  readonly initialDelayMs?: number | undefined;
+  readonly successes?: number | undefined;
   readonly test?:
     | { readonly kind: 'command'; readonly command: HealthCommand }
     | { readonly kind: 'http'; readonly http: HttpHealthTest }
@@ -25715,6 +25998,8 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
     { name: 'startPeriodMs', number: 12, type: 'uint64', shape: 'one' },
     { name: 'startIntervalMs', number: 13, type: 'uint64', shape: 'one' },
     { name: 'retries', number: 14, type: 'uint32', shape: 'one' },
+    { name: 'initialDelayMs', number: 350, type: 'uint64', shape: 'one' },
+    { name: 'successes', number: 351, type: 'uint32', shape: 'one' },
   ],
   create(init) {
     return { ...init };
@@ -25725,6 +26010,8 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
     if (m.startPeriodMs !== undefined) w.uint32(96).uint64(safe(m.startPeriodMs, 'startPeriodMs'));
     if (m.startIntervalMs !== undefined) w.uint32(104).uint64(safe(m.startIntervalMs, 'startIntervalMs'));
     if (m.retries !== undefined) w.uint32(112).uint32(m.retries);
+    if (m.initialDelayMs !== undefined) w.uint32(2800).uint64(safe(m.initialDelayMs, 'initialDelayMs'));
+    if (m.successes !== undefined) w.uint32(2808).uint32(m.successes);
     switch (m.test?.kind) {
       case 'command':
         HealthCommand.write(m.test.command, w.uint32(10).fork()).ldelim();
@@ -25783,6 +26070,12 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
           break;
         case 14:
           m.retries = r.uint32();
+          break;
+        case 350:
+          m.initialDelayMs = toSafe(r.uint64(), 'initialDelayMs');
+          break;
+        case 351:
+          m.successes = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25951,6 +26244,7 @@ export interface SecurityOptions {
   readonly isSeccompUnconfined: boolean;
   readonly apparmorProfile: string;
   readonly areSystemPathsUnconfined: boolean;
+  readonly isNonRoot: boolean;
 }
 export const SecurityOptions: MessageCodec<SecurityOptions> = {
   typeName: 'tessera.v1.SecurityOptions',
@@ -25959,15 +26253,17 @@ export const SecurityOptions: MessageCodec<SecurityOptions> = {
     { name: 'isSeccompUnconfined', number: 2, type: 'bool', shape: 'one' },
     { name: 'apparmorProfile', number: 3, type: 'string', shape: 'one' },
     { name: 'areSystemPathsUnconfined', number: 4, type: 'bool', shape: 'one' },
+    { name: 'isNonRoot', number: 350, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { noNewPrivileges: false, isSeccompUnconfined: false, apparmorProfile: '', areSystemPathsUnconfined: false, ...init };
+    return { noNewPrivileges: false, isSeccompUnconfined: false, apparmorProfile: '', areSystemPathsUnconfined: false, isNonRoot: false, ...init };
   },
   write(m, w) {
     if (m.noNewPrivileges !== false) w.uint32(8).bool(m.noNewPrivileges);
     if (m.isSeccompUnconfined !== false) w.uint32(16).bool(m.isSeccompUnconfined);
     if (m.apparmorProfile !== '') w.uint32(26).string(m.apparmorProfile);
     if (m.areSystemPathsUnconfined !== false) w.uint32(32).bool(m.areSystemPathsUnconfined);
+    if (m.isNonRoot !== false) w.uint32(2800).bool(m.isNonRoot);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25991,6 +26287,9 @@ export const SecurityOptions: MessageCodec<SecurityOptions> = {
           break;
         case 4:
           m.areSystemPathsUnconfined = r.bool();
+          break;
+        case 350:
+          m.isNonRoot = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26270,6 +26569,8 @@ export interface Mount {
   readonly content: string;
   readonly file: string;
   readonly isShared: boolean;
+  readonly subpath: string;
+  readonly isInMemory: boolean;
 }
 export const Mount: MessageCodec<Mount> = {
   typeName: 'tessera.v1.Mount',
@@ -26285,9 +26586,11 @@ export const Mount: MessageCodec<Mount> = {
     { name: 'content', number: 20, type: 'string', shape: 'one' },
     { name: 'file', number: 21, type: 'string', shape: 'one' },
     { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
+    { name: 'subpath', number: 370, type: 'string', shape: 'one' },
+    { name: 'isInMemory', number: 371, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, ...init };
+    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, subpath: '', isInMemory: false, ...init };
   },
   write(m, w) {
     if (m.kind !== 0) w.uint32(8).int32(m.kind);
@@ -26301,6 +26604,8 @@ export const Mount: MessageCodec<Mount> = {
     if (m.content !== '') w.uint32(162).string(m.content);
     if (m.file !== '') w.uint32(170).string(m.file);
     if (m.isShared !== false) w.uint32(320).bool(m.isShared);
+    if (m.subpath !== '') w.uint32(2962).string(m.subpath);
+    if (m.isInMemory !== false) w.uint32(2968).bool(m.isInMemory);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26345,6 +26650,12 @@ export const Mount: MessageCodec<Mount> = {
           break;
         case 40:
           m.isShared = r.bool();
+          break;
+        case 370:
+          m.subpath = r.string();
+          break;
+        case 371:
+          m.isInMemory = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -27200,6 +27511,7 @@ export interface Task {
   readonly stopReason: string;
   readonly isLost: boolean;
   readonly volumes: readonly TaskVolume[];
+  readonly usesNames: boolean;
 }
 const sharedTaskSpec = new SharedValues<TaskSpec>();
 export const Task: MessageCodec<Task> = {
@@ -27230,9 +27542,10 @@ export const Task: MessageCodec<Task> = {
     { name: 'stopReason', number: 60, type: 'string', shape: 'one' },
     { name: 'isLost', number: 61, type: 'bool', shape: 'one' },
     { name: 'volumes', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskVolume as MessageCodec<never> },
+    { name: 'usesNames', number: 330, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], ...init };
+    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], usesNames: false, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -27265,6 +27578,7 @@ export const Task: MessageCodec<Task> = {
     if (m.stopReason !== '') w.uint32(482).string(m.stopReason);
     if (m.isLost !== false) w.uint32(488).bool(m.isLost);
     for (const v of m.volumes) TaskVolume.write(v, w.uint32(722).fork()).ldelim();
+    if (m.usesNames !== false) w.uint32(2640).bool(m.usesNames);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27351,6 +27665,9 @@ export const Task: MessageCodec<Task> = {
           break;
         case 90:
           m.volumes.push(TaskVolume.read(r, r.uint32() + r.pos));
+          break;
+        case 330:
+          m.usesNames = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -33222,6 +33539,7 @@ export interface StackSpec {
   readonly configs: readonly StackConfig[];
   readonly chart?: ChartRelease | undefined;
   readonly tests: readonly ServiceSpec[];
+  readonly namespace: string;
 }
 export const StackSpec: MessageCodec<StackSpec> = {
   typeName: 'tessera.v1.StackSpec',
@@ -33235,9 +33553,10 @@ export const StackSpec: MessageCodec<StackSpec> = {
     { name: 'configs', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackConfig as MessageCodec<never> },
     { name: 'chart', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => ChartRelease as MessageCodec<never> },
     { name: 'tests', number: 9, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceSpec as MessageCodec<never> },
+    { name: 'namespace', number: 310, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', labels: {}, services: [], networks: [], volumes: [], secrets: [], configs: [], tests: [], ...init };
+    return { name: '', labels: {}, services: [], networks: [], volumes: [], secrets: [], configs: [], tests: [], namespace: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -33254,6 +33573,7 @@ export const StackSpec: MessageCodec<StackSpec> = {
     for (const v of m.configs) StackConfig.write(v, w.uint32(58).fork()).ldelim();
     if (m.chart !== undefined) ChartRelease.write(m.chart, w.uint32(66).fork()).ldelim();
     for (const v of m.tests) ServiceSpec.write(v, w.uint32(74).fork()).ldelim();
+    if (m.namespace !== '') w.uint32(2482).string(m.namespace);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -33292,6 +33612,9 @@ export const StackSpec: MessageCodec<StackSpec> = {
           break;
         case 9:
           m.tests.push(ServiceSpec.read(r, r.uint32() + r.pos));
+          break;
+        case 310:
+          m.namespace = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -34650,6 +34973,86 @@ export const StartStackResponse: MessageCodec<StartStackResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return StartStackResponse.read(r, r.len);
+  },
+};
+
+export interface ReadStackSecretsRequest {
+  readonly name: string;
+}
+export const ReadStackSecretsRequest: MessageCodec<ReadStackSecretsRequest> = {
+  typeName: 'tessera.v1.ReadStackSecretsRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ReadStackSecretsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ReadStackSecretsRequest.create() as Mutable<ReadStackSecretsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ReadStackSecretsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ReadStackSecretsRequest.read(r, r.len);
+  },
+};
+
+export interface ReadStackSecretsResponse {
+  readonly secrets: readonly StackSecret[];
+}
+export const ReadStackSecretsResponse: MessageCodec<ReadStackSecretsResponse> = {
+  typeName: 'tessera.v1.ReadStackSecretsResponse',
+  fields: [
+    { name: 'secrets', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackSecret as MessageCodec<never> },
+  ],
+  create(init) {
+    return { secrets: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.secrets) StackSecret.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ReadStackSecretsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ReadStackSecretsResponse.create() as Mutable<ReadStackSecretsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.secrets.push(StackSecret.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ReadStackSecretsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ReadStackSecretsResponse.read(r, r.len);
   },
 };
 
@@ -36740,6 +37143,7 @@ export const ControlService = {
   listStacks: method('/tessera.v1.Control/ListStacks', false, false, ListStacksRequest, ListStacksResponse),
   getStack: method('/tessera.v1.Control/GetStack', false, false, GetStackRequest, GetStackResponse),
   listStackRevisions: method('/tessera.v1.Control/ListStackRevisions', false, false, ListStackRevisionsRequest, ListStackRevisionsResponse),
+  readStackSecrets: method('/tessera.v1.Control/ReadStackSecrets', false, false, ReadStackSecretsRequest, ReadStackSecretsResponse),
   removeStack: method('/tessera.v1.Control/RemoveStack', false, false, RemoveStackRequest, RemoveStackResponse),
   createNetwork: method('/tessera.v1.Control/CreateNetwork', false, false, CreateNetworkRequest, CreateNetworkResponse),
   listNetworks: method('/tessera.v1.Control/ListNetworks', false, false, ListNetworksRequest, ListNetworksResponse),

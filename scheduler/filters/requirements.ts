@@ -1,7 +1,14 @@
 /** What the tasks of one service version require of a node, compiled once for all nodes. */
-import { HostProblemImpact, MountKind, askingContainers, hasContentMounts } from '#proto';
+import {
+  HostProblemImpact,
+  MountKind,
+  askingContainers,
+  dockerSocketsOf,
+  hasContentMounts,
+  payloadVariablesOf,
+} from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
-import type { ContainerSpec, PortConfig, Task, Toleration } from '#proto';
+import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration } from '#proto';
 import { knownConstraints } from './constraint.ts';
 import { architectureName } from '#spec/placement/constraint';
 import type { Constraint } from '#spec/placement/constraint';
@@ -49,13 +56,15 @@ export function requirementsOf(task: Task): Requirements {
     volumes: existingVolumes(task),
     clusterVolumes: clusterVolumesOf(task),
     hostAccessContainers: askingContainers(task.spec),
-    agentVersion: agentVersionFor(task),
+    agentVersion: Math.max(agentVersionFor(task), hasNames(task) ? 5 : 0),
     perNodeMax: placement?.replicasMaxPerNode ?? 0,
     tolerations: placement?.tolerations ?? [],
     nodeAffinity: compileNodeAffinity(placement),
     stoppedBy: stoppingImpact(task),
   };
 }
+
+const hasNames = ({ spec, usesNames }: Task): boolean => usesNames || Boolean(spec?.domainName);
 
 /** A task on the host network does not need container networks. */
 function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
@@ -67,10 +76,43 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
+  if (hasVersion5Mounts(spec) || hasNewProcessOptions(spec)) return 5;
+  if (dockerSocketsOf(spec).length > 0) return 5;
   if (hasContentMounts(spec)) return 3;
   const isNew =
     spec.isAtMostOne || [...spec.containers, ...spec.initContainers].some(needsVersion1);
   return isNew ? 1 : 0;
+}
+
+const hasVersion5Mounts = (spec: TaskSpec): boolean =>
+  spec.fsGroup !== undefined ||
+  spec.isPidShared ||
+  [...spec.containers, ...spec.initContainers].some(({ mounts }) =>
+    mounts.some(({ kind, subpath }) => kind === MountKind.SCRATCH || subpath !== ''),
+  );
+
+/** An older agent would leave a template with one of these fields unexpanded. */
+const newTemplateField = /\{\{[^}]*\.(?:Task\.(?:Index|Address)|Node\.Address)\b/;
+
+function hasNewProcessOptions({ hostname, containers, initContainers }: TaskSpec): boolean {
+  const isNew = (container: ContainerSpec): boolean => {
+    const { env, mounts, postStart, preStop, health, readiness } = container;
+    const templates = [
+      ...[{ env }, ...postStart, ...preStop].flatMap((one) => one.env),
+      ...mounts.flatMap(({ source, target }) => [source, target]),
+    ];
+    return (
+      payloadVariablesOf(container).length > 0 ||
+      container.expandsVariables ||
+      container.startup !== undefined ||
+      container.resources !== undefined ||
+      container.security?.isNonRoot === true ||
+      container.user.startsWith(':') ||
+      [health, readiness].some((check) => check?.initialDelayMs || check?.successes) ||
+      templates.some((text) => newTemplateField.test(text))
+    );
+  };
+  return newTemplateField.test(hostname) || containers.some(isNew) || initContainers.some(isNew);
 }
 
 function needsVersion1(container: ContainerSpec): boolean {

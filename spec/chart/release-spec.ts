@@ -5,7 +5,12 @@ import { UsageError } from '#lib';
 import type { ComposeProject, ReadProject } from '../compose/index.ts';
 import { checkSupport } from '../compose/check-support.ts';
 import { checkStack } from '../compose/check-stack.ts';
-import type { DeployedProxies, DeployedStack } from '../compose/convert/context.ts';
+import type {
+  DeployedProxies,
+  DeployedSockets,
+  DeployedStack,
+  Sources,
+} from '../compose/convert/context.ts';
 import { hasRouters } from '../compose/traefik/labels.ts';
 import { neededPaths, stackSpecOf } from '../compose/convert/stack-spec.ts';
 import type { LocalFile, RegularFile } from '../compose/local-file.ts';
@@ -13,13 +18,17 @@ import { chartRoot, projectContents, readChartProject } from './chart-project.ts
 import type { Chart } from './chart.ts';
 import { checkValues } from './check-values.ts';
 import { withKeptSecrets, withoutSecrets } from './kept-values.ts';
+import { kubernetesStack, lookupIn } from './kubernetes-release.ts';
+import type { KubernetesOptions, ReleaseState } from './kubernetes-release.ts';
 import { renderChart } from './render-chart.ts';
 import type { RenderedChart } from './render-chart.ts';
 import { resolveValues } from './resolve-values.ts';
+import type { ResolvedChart } from './resolve-values.ts';
 import type { Release } from './template-data.ts';
 import type { Values } from './values.ts';
 import type { ChartEnvironment } from './chart-functions-io.ts';
 import { plainName } from '../service/settings/setting.ts';
+import { mountsDockerSocket } from '../compose/convert/docker-socket.ts';
 
 export interface PreparedRelease {
   readonly spec: StackSpec;
@@ -82,6 +91,8 @@ interface StackOptions extends ChartEnvironment {
   readonly deployed?: DeployedStack | undefined;
   /** Called only for charts with Traefik's routers. */
   readonly readProxies?: () => Promise<DeployedProxies>;
+  /** Called only for charts that mount Docker's socket. */
+  readonly readSockets?: () => Promise<DeployedSockets>;
   /** Also run the checks that a manager would run. */
   readonly isChecked?: boolean;
 }
@@ -94,8 +105,9 @@ export async function stackOf(
 ): Promise<RenderedStack> {
   const read = await projectOf(name, rendered, options);
   const proxies = hasRouters(read.project) ? await options.readProxies?.() : undefined;
+  const sockets = mountsDockerSocket(read.project) ? await options.readSockets?.() : undefined;
   try {
-    const stack = convertedStack(name, rendered, read, options, proxies);
+    const stack = convertedStack(name, rendered, read, options, { proxies, sockets });
     if (options.isChecked === true) checkStack(read.project, stack.spec);
     return stack;
   } catch (error) {
@@ -108,7 +120,7 @@ function convertedStack(
   rendered: RenderedChart,
   { project, tests, warnings, withLocation }: Awaited<ReturnType<typeof projectOf>>,
   { deployed, nameOf }: StackOptions,
-  proxies: DeployedProxies | undefined,
+  cluster: Pick<Sources, 'proxies' | 'sockets'>,
 ): RenderedStack {
   const support = checkSupport(project);
   const contents = projectContents(rendered);
@@ -120,7 +132,7 @@ function convertedStack(
     env: new Map(),
     isLocal,
     deployed,
-    proxies,
+    ...cluster,
     nameOf,
   });
   const testNames = new Set([...tests].map((key) => `${name}_${key}`));
@@ -136,23 +148,63 @@ function convertedStack(
   };
 }
 
+interface ReleaseOptions extends StackOptions, KubernetesOptions {
+  /** Called only for charts that render Kubernetes manifests. Unset without a cluster. */
+  readonly readState?: () => Promise<ReleaseState>;
+}
+
+/** Undefined as soon as the chart calls `lookup`. */
+function renderedAlone(
+  resolved: ResolvedChart,
+  release: Release,
+  options: ChartEnvironment,
+): RenderedChart | undefined {
+  const asked: unknown[] = [];
+  const lookup = (query: unknown): never => {
+    asked.push(query);
+    throw new UsageError('lookup needs the cluster');
+  };
+  try {
+    return renderChart(resolved, release, { ...options, lookup });
+  } catch (error) {
+    if (asked.length === 0) throw error;
+    return undefined;
+  }
+}
+
+async function releaseStack(
+  resolved: ResolvedChart,
+  release: Release,
+  { warn, ...options }: ReleaseOptions,
+): Promise<PreparedRelease> {
+  const alone = renderedAlone(resolved, release, options);
+  const state = alone?.format === 'compose' ? undefined : await options.readState?.();
+  const render = (chart: ResolvedChart): RenderedChart =>
+    renderChart(chart, release, { ...options, lookup: state && lookupIn(state, release) });
+  const rendered = alone ?? render(resolved);
+  const { notes } = rendered;
+  if (rendered.format === 'kubernetes')
+    return {
+      spec: kubernetesStack(rendered, release, state, { resolved, render }, { ...options, warn }),
+      notes,
+    };
+  const { spec, warnings } = await stackOf(release.name, rendered, options);
+  for (const message of warnings) warn(message);
+  return { spec, notes };
+}
+
 /** `given`: the user's values, without the chart's defaults. */
 export async function prepareRelease(
   chart: Chart,
   given: Values,
   release: Release,
-  { warn, ...options }: StackOptions & { readonly warn: (text: string) => void },
+  options: ReleaseOptions,
 ): Promise<PreparedRelease> {
   const resolved = resolveValues(chart, given);
   await checkValues(resolved);
-  const rendered = renderChart(resolved, release, options);
-  const stack = await stackOf(release.name, rendered, options);
-  for (const message of stack.warnings) warn(message);
+  const { spec, notes } = await releaseStack(resolved, release, options);
   const { name, version, appVersion } = chart.metadata;
   const values = JSON.stringify(withoutSecrets(resolved, given));
-  const spec = {
-    ...stack.spec,
-    chart: ChartRelease.create({ name, version, appVersion, values }),
-  };
-  return { spec: withKeptSecrets(spec, options.nameOf ?? plainName), notes: rendered.notes };
+  const whole = { ...spec, chart: ChartRelease.create({ name, version, appVersion, values }) };
+  return { spec: withKeptSecrets(whole, options.nameOf ?? plainName), notes };
 }

@@ -35,6 +35,8 @@ function filled(text: string, flag: string, { id, spec }: Service, slot: number)
     nodeId: later('Node.ID'),
     hostname: later('Node.Hostname'),
     taskId: later('Task.ID'),
+    taskAddress: later('Task.Address'),
+    nodeAddress: later('Node.Address'),
     platform: Platform.create({
       os: later('Node.Platform.OS'),
       architecture: later('Node.Platform.Architecture'),
@@ -78,11 +80,13 @@ export function oneOffSpec(
       ...one,
       source: fill(one.source),
       target: fill(one.target),
+      subpath: fill(one.subpath),
     })),
     // Proxies and affinity rules find a service by its labels.
     labels: {},
     health: HealthCheck.create({ test: { kind: 'isDisabled', isDisabled: true } }),
     readiness: undefined,
+    startup: undefined,
     postStart: [],
     preStop: [],
     isSidecar: false,

@@ -19,6 +19,9 @@ export interface TaskFacts {
   readonly taskId: string;
   /** 0 for tasks of global services, where templates get the node id instead. */
   readonly slot: number;
+  /** Only the task's node knows these two, and only variables and files may use them. */
+  readonly taskAddress?: string;
+  readonly nodeAddress?: string;
 }
 
 type Fill = (text: string, what: string) => string;
@@ -84,7 +87,7 @@ export function hasTemplates({ hostname, containers, initContainers }: TaskSpec)
     [...containers, ...initContainers].some(
       ({ env, mounts, postStart, preStop }) =>
         [env, ...[...postStart, ...preStop].map((hook) => hook.env)].flat().some(isTemplate) ||
-        mounts.some(({ source, target }) => isTemplate(source) || isTemplate(target)),
+        mounts.some(({ source, target, subpath }) => [source, target, subpath].some(isTemplate)),
     )
   );
 }
@@ -162,6 +165,7 @@ function filler(facts: TaskFacts): Fill {
 function dataOf(facts: TaskFacts): unknown {
   const { serviceId, serviceName, nodeId, taskId, platform } = facts;
   const slot = facts.slot === 0 ? nodeId : String(facts.slot);
+  const index = facts.slot === 0 ? nodeId : String(facts.slot - 1);
   return {
     Service: {
       ID: serviceId,
@@ -171,9 +175,16 @@ function dataOf(facts: TaskFacts): unknown {
     Node: {
       ID: nodeId,
       Hostname: facts.hostname,
+      Address: facts.nodeAddress ?? '',
       Platform: { Architecture: platform?.architecture ?? '', OS: platform?.os ?? '' },
     },
-    Task: { ID: taskId, Name: `${serviceName}.${slot}.${taskId}`, Slot: slot },
+    Task: {
+      ID: taskId,
+      Name: `${serviceName}.${slot}.${taskId}`,
+      Slot: slot,
+      Index: index,
+      Address: facts.taskAddress ?? '',
+    },
   };
 }
 
@@ -182,6 +193,7 @@ function fillWith(spec: TaskSpec, fill: Fill): TaskSpec {
     ...mount,
     source: fill(mount.source, '--mount source'),
     target: fill(mount.target, '--mount target'),
+    subpath: fill(mount.subpath, '--mount volume-subpath'),
   });
   const fillEnv = <T extends { readonly env: readonly string[] }>(one: T): T => ({
     ...one,

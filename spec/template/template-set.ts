@@ -19,9 +19,6 @@ export interface TemplateSetOptions {
 
 const defaultLimits: TemplateLimits = { stepsMax: 100_000, lengthMax: 1_048_576 };
 
-/** Maximum length of a template. */
-const templateLengthMax = 1_048_576;
-
 const isBlank = (nodes: readonly TemplateNode[]): boolean =>
   nodes.every((node) => node.kind === 'text' && node.text.trim() === '');
 
@@ -29,17 +26,20 @@ const isBlank = (nodes: readonly TemplateNode[]): boolean =>
 export class TemplateSet {
   readonly #options: TemplateSetOptions;
   readonly #functions: TemplateFunctions;
+  readonly #limits: TemplateLimits;
   #definitions = new Map<string, Definition>();
   #usage: Usage = { steps: 0, calls: 0 };
 
   constructor(options: TemplateSetOptions) {
     this.#options = options;
+    this.#limits = { ...defaultLimits, ...options.limits };
     this.#functions = { ...builtins, ...options.functions };
   }
 
   /** Adds a template and those that it defines; later ones replace earlier ones. INVALID_ARGUMENT if it has errors. */
   add(name: string, text: string): void {
     const source = { name, text };
+    const templateLengthMax = Math.max(defaultLimits.lengthMax, this.#limits.lengthMax);
     if (text.length > templateLengthMax)
       throw templateError(source, 0, `longer than ${templateLengthMax} characters`);
     const parser = new Parser(source, (one) => Object.hasOwn(this.#functions, one));
@@ -64,11 +64,11 @@ export class TemplateSet {
       throw new ClusterError('INVALID_ARGUMENT', `template "${name}" not defined`);
     if (this.#usage.calls > includesMax)
       throw new ClusterError('INVALID_ARGUMENT', `templates nested deeper than ${includesMax}`);
-    const { limits, isStrict = false, noValue = '<no value>' } = this.#options;
+    const { isStrict = false, noValue = '<no value>' } = this.#options;
     const executor = new Executor({
       functions: this.#functions,
       definitions: this.#definitions,
-      limits: { ...defaultLimits, ...limits },
+      limits: this.#limits,
       isStrict,
       noValue,
       usage: this.#usage,
@@ -79,7 +79,8 @@ export class TemplateSet {
   /** Like `include`, but for template text, whose definitions are local to it. */
   evaluate(text: string, data: unknown): string {
     const definitions = this.#definitions;
-    this.#definitions = new Map(definitions);
+    // Charts call this often, and copying all definitions is the larger part of it.
+    if (/define|block/.test(text)) this.#definitions = new Map(definitions);
     try {
       this.add(evaluatedName, text);
       return this.include(evaluatedName, data);

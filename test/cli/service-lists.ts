@@ -43,6 +43,8 @@ const values: Readonly<Record<string, readonly [string, string]>> = {
   '--publish': ['8080:80', 'mode=host,published=53,target=53,protocol=udp,ip=127.0.0.1'],
   '--route': ['a.test=80', 'http://b.test/api=81,sticky'],
   '--network': ['front', 'name=back,alias=x'],
+  '--port-map': ['80:8080', 'dns=53:5353/udp'],
+  '--dns-name': ['www', 'name=peers,type=headless,task-prefix=web'],
   '--allow-from': ['shop', 'cart'],
   '--dns': ['10.0.0.1', '10.0.0.2'],
   '--dns-search': ['a.lan', 'b.lan'],
@@ -56,6 +58,7 @@ const values: Readonly<Record<string, readonly [string, string]>> = {
   '--placement-pref': ['spread=node.labels.zone', 'spread=node.labels.rack'],
   '--health-header': ['Host: a', 'X-Key: b'],
   '--ready-header': ['Host: a', 'X-Key: b'],
+  '--startup-header': ['Host: a', 'X-Key: b'],
   '--node-selector': ['disk=ssd', 'zone=a'],
   '--node-affinity': ['zone in (a,b),disk!=hdd', '50:gpus>2'],
   '--toleration': ['disk=slow:NoExecute', '*'],
@@ -75,6 +78,7 @@ for (const list of lists) {
     const full = create({
       healthHttp: '80/',
       readyHttp: '80/',
+      startupHttp: '80/',
       autoscale: 'max=3',
       [optionKey(list.name)]: [one, other],
     });

@@ -5,6 +5,8 @@ import {
   DeviceMapping,
   FileReference,
   HealthCheck,
+  Mount,
+  MountKind,
   NodeDescription,
   TaskSpec,
 } from '#proto';
@@ -60,4 +62,31 @@ test('a task with secrets or a health check is not placed on nodes whose agent d
     t.true(acceptsTask(node({ storeVersion: 1 }), task(container)));
   }
   t.true(acceptsTask(node({ storeVersion: 0 }), task({})));
+});
+
+test('an agent that would ignore a subpath, a scratch volume or a setting of the task does not get it', (t) => {
+  const mounting = (mount: Partial<Mount>): Task => task({ mounts: [Mount.create(mount)] });
+  const plain = task({});
+  for (const one of [
+    mounting({ kind: MountKind.VOLUME, source: 'a', subpath: 'b' }),
+    mounting({ kind: MountKind.SCRATCH, source: 'a' }),
+    { ...plain, spec: TaskSpec.create({ ...plain.spec, fsGroup: 0 }) },
+    { ...plain, spec: TaskSpec.create({ ...plain.spec, isPidShared: true }) },
+  ]) {
+    t.false(acceptsTask(node({ storeVersion: 4 }), one));
+    t.true(acceptsTask(node({ storeVersion: 5 }), one));
+  }
+});
+
+test('variables from secrets, new checks and new template fields need an agent of version 5', (t) => {
+  for (const container of [
+    { secrets: [FileReference.create({ source: 's1', env: 'A' })] },
+    { expandsVariables: true },
+    { startup: HealthCheck.create() },
+    { readiness: HealthCheck.create({ successes: 2 }) },
+    { env: ['A={{.Task.Address}}'] },
+  ]) {
+    t.false(acceptsTask(node({ storeVersion: 4 }), task(container)));
+    t.true(acceptsTask(node({ storeVersion: 5 }), task(container)));
+  }
 });

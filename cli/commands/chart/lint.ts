@@ -5,10 +5,13 @@ import type { SourceFlags } from '../../chart/source-flags.ts';
 import { addValueFlags, readValues, chartEnvironment } from '../../chart/value-flags.ts';
 import type { ValueFlags } from '../../chart/value-flags.ts';
 import type { CommandModule } from '../../command.ts';
-import { addExamples } from '../../flags/shared-flags.ts';
+import { addExamples, ignoreRolesHelp } from '../../flags/shared-flags.ts';
 import { resolve } from 'node:path';
 
 interface Options extends Omit<SourceFlags, 'version'>, ValueFlags {
+  readonly namespace?: string;
+  readonly ignoreRoles?: boolean;
+  readonly skipCrds?: boolean;
   readonly strict?: boolean;
   readonly quiet?: boolean;
 }
@@ -17,6 +20,9 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .argument('<CHART...>', 'chart directories or archives')
+      .option('-n, --namespace <name>', 'namespace to render the charts for')
+      .option('--ignore-roles', ignoreRolesHelp)
+      .option('--skip-crds', "leave out the files in the chart's crds directory")
       .option('--strict', 'also fail on warnings')
       .option('--quiet', 'only print warnings and errors');
     addValueFlags(command);
@@ -26,12 +32,12 @@ export const command: CommandModule = {
       const values = await readValues(cli, options);
       let failed = 0;
       for (const path of paths) {
-        const found = await lintChart(
-          resolve(path),
-          values,
-          () => openSource(cli, path, options),
-          chartEnvironment,
-        );
+        const found = await lintChart(resolve(path), values, () => openSource(cli, path, options), {
+          ...chartEnvironment,
+          namespace: options.namespace,
+          ignoresRoles: options.ignoreRoles === true,
+          skipsCrds: options.skipCrds === true,
+        });
         const isBad = found.some(
           ({ severity }) =>
             severity === 'ERROR' || (severity === 'WARNING' && options.strict === true),

@@ -1,8 +1,8 @@
 /** Finds containers by Docker's rules, and follows their changes. */
-import { listServices, listTasks } from '#client/lists';
+import { listServices, listTasks, taskName } from '#client/lists';
 import { isTransient, reconnectDelayMs, reconnectMax } from '#client/reconnect';
 import { hasCode, sleep } from '#lib';
-import { ControlService, WatchEventKind } from '#proto';
+import { ControlService, TaskState, WatchEventKind } from '#proto';
 import type { Service, Task } from '#proto';
 import { badRequest, conflict, notFound } from '../http/errors.ts';
 import type { DockerRequest } from '../http/route.ts';
@@ -22,12 +22,27 @@ export async function ifFound<T>(call: Promise<T>): Promise<T | undefined> {
   }
 }
 
+/** Whole ids by the short ids of earlier lists, so that a command with a short id need not list all tasks. Only a hint. */
+const wholeIds = new Map<string, string>();
+const wholeIdsMax = 10_000;
+
+function rememberIds(containers: readonly Container[]): void {
+  if (wholeIds.size + containers.length > wholeIdsMax) wholeIds.clear();
+  if (containers.length > wholeIdsMax) return;
+  for (const { id } of containers) {
+    const short = id.slice(0, 12);
+    wholeIds.set(short, (wholeIds.get(short) ?? id) === id ? id : 'ambiguous');
+  }
+}
+
 export async function listContainers({ connection }: Caller): Promise<readonly Container[]> {
   const [{ services }, tasks] = await Promise.all([
     listServices(connection),
     listTasks(connection, { includeHistory: true }),
   ]);
-  return containersOf(services, tasks);
+  const containers = containersOf(services, tasks);
+  rememberIds(containers);
+  return containers;
 }
 
 /** `ref`: the whole id or name. */
@@ -41,8 +56,20 @@ async function byJob({ connection }: Caller, ref: string): Promise<Container | u
   return tasks && containerOfJob(service, tasks);
 }
 
+/** The name of a slot means its newest task, unless only an older one runs, as during or after a failed start-first update. */
+async function taskOf({ connection }: Caller, ref: string): Promise<Task | undefined> {
+  const { task } = (await ifFound(connection.call(ControlService.getTask, { ref }))) ?? {};
+  const runs = ({ status }: Task): boolean => status?.state === TaskState.RUNNING;
+  if (task === undefined || runs(task)) return task;
+  const [, ...parts] = ref.split('.');
+  const last = parts.at(-1) ?? ref;
+  if (task.id === last || (parts.length > 1 && task.id.startsWith(last))) return task;
+  const others = await ifFound(listTasks(connection, { serviceRef: task.serviceId }));
+  return others?.find((one) => runs(one) && taskName(one) === taskName(task)) ?? task;
+}
+
 async function byTask(caller: Caller, ref: string): Promise<Container | undefined> {
-  const { task } = (await ifFound(caller.connection.call(ControlService.getTask, { ref }))) ?? {};
+  const task = await taskOf(caller, ref);
   if (task === undefined || !hasContainer(task)) return undefined;
   const job = mayBeOfRunJob(task) ? await byJob(caller, task.serviceId) : undefined;
   return job ?? containerOfTask(task);
@@ -60,6 +87,9 @@ async function lookUp(caller: Caller, ref: string): Promise<Container | undefine
   });
   if (named?.name === ref) return named;
   if (!/^[0-9a-f]+$/.test(ref)) return undefined;
+  const whole = wholeIds.get(ref) ?? '';
+  const hinted = objectIdOf(whole) === undefined ? undefined : await lookUp(caller, whole);
+  if (hinted?.id === whole) return hinted;
   const matches = (await listContainers(caller)).filter((one) => one.id.startsWith(ref));
   if (matches.length > 1) throw badRequest(`multiple IDs found with provided prefix: ${ref}`);
   return matches[0];
@@ -76,9 +106,17 @@ export type RunningContainer = Container & { readonly task: Task };
 export const isRunning = (container: Container): container is RunningContainer =>
   stateOf(container) === 'running';
 
+export function refuseStarting(container: Container): void {
+  if (container.task?.status?.state === TaskState.STARTING && stateOf(container) !== 'exited')
+    throw conflict(
+      `container ${container.id} is starting: try again when its health check has passed and it listens on its published ports, which are awaited for up to 30 s`,
+    );
+}
+
 export async function findRunning(request: DockerRequest): Promise<RunningContainer> {
   const container = await findContainer(request);
   if (isRunning(container)) return container;
+  refuseStarting(container);
   throw conflict(`container ${container.id} is not running`);
 }
 

@@ -1,6 +1,7 @@
 /** Docker's ContainerSpec as Tessera's. Pure. */
 import { ContainerSpec, FileReference, HealthCheck, HealthCommand, Mount } from '#proto';
 import { SecurityOptions, Ulimit } from '#proto';
+import { cleanSubpath } from '#spec/service/syntax/mount';
 import { badRequest } from '../http/errors.ts';
 import { isZero } from '../http/schema.ts';
 import { mountKinds, msOf } from './names.ts';
@@ -26,7 +27,6 @@ function refuseMountOptions(mount: DockerMount): void {
       'use ReadOnly, which is recursive where the node supports that',
     ],
     ['BindOptions.CreateMountpoint', bind.CreateMountpoint, 'create the directory on the nodes'],
-    ['VolumeOptions.Subpath', volume.Subpath, 'use a separate volume for each directory'],
     [
       'VolumeOptions.DriverConfig.Name',
       !['', 'local'].includes(driver),
@@ -50,8 +50,8 @@ function mountOf(mount: DockerMount): Mount {
   refuseMountOptions(mount);
   const optionsOfTypes = [
     ['BindOptions', ['bind']],
-    ['VolumeOptions', ['volume', 'cluster']],
-    ['TmpfsOptions', ['tmpfs']],
+    ['VolumeOptions', ['volume', 'cluster', 'scratch']],
+    ['TmpfsOptions', ['tmpfs', 'scratch']],
   ] as const;
   for (const [field, types] of optionsOfTypes)
     if (!isZero(mount[field]) && !types.some((one) => one === type))
@@ -62,6 +62,8 @@ function mountOf(mount: DockerMount): Mount {
     target: mount.Target ?? '',
     isReadOnly: mount.ReadOnly ?? false,
     isCopyDisabled: mount.VolumeOptions?.NoCopy ?? false,
+    subpath: cleanSubpath(mount.VolumeOptions?.Subpath ?? ''),
+    isInMemory: type === 'scratch' && Boolean(mount.TmpfsOptions?.SizeBytes),
     tmpfsSizeBytes: mount.TmpfsOptions?.SizeBytes ?? 0,
     tmpfsMode: mount.TmpfsOptions?.Mode ?? 0,
   });
@@ -73,6 +75,9 @@ function fileOf(field: string, file: DockerFile | undefined, id = '', name = '')
       `${at}.${field} without File`,
       'add File with the name in the container',
     );
+  // Docker has no secrets in variables. Its clients always send an owner and a mode.
+  if (file.Name?.startsWith('env:') === true)
+    return FileReference.create({ source: id || name, name, env: file.Name.slice('env:'.length) });
   const owner = (key: 'UID' | 'GID'): number => {
     if (/^\d{0,10}$/.test(file[key] ?? '')) return Number(file[key] ?? '');
     throw badRequest(`invalid value for ${at}.${field}.File.${key}: expected a number`);
@@ -139,11 +144,6 @@ function securityOf(given: DockerContainer['Privileges'] = {}): SecurityOptions 
 export function containerFromDocker(given: DockerContainer): ContainerSpec {
   const { Isolation = '', StopGracePeriod } = given;
   refuse(`${at}.Isolation`, !['', 'default'].includes(Isolation), 'it is for Windows; use default');
-  refuse(
-    `${at}.OpenStdin`,
-    given.OpenStdin,
-    "use TTY alone to keep a shell running, and 'docker exec -i' for input",
-  );
   if (given.Configs?.some(({ Runtime }) => Runtime !== undefined) === true)
     throw unsupportedField(`${at}.Configs.Runtime`, 'it is for Windows containers; use File');
   return ContainerSpec.create({

@@ -9,6 +9,7 @@ import type { ContainerSpec, ServiceSpec } from '#proto';
 import { specFromDocker, updateFromDocker } from './from-docker.ts';
 import { isSame } from './is-same.ts';
 import type { DockerSpec } from './schema.ts';
+import { shownMounts, withTaskSocket } from './task-socket.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -36,8 +37,8 @@ const lists: Readonly<Record<string, readonly string[]>> = {
   mounts: ['source', 'target'],
   networks: ['network'],
   ports: ['protocol', 'targetPort', 'publishedPort'],
-  secrets: ['name', 'target'],
-  configs: ['name', 'target'],
+  secrets: ['name', 'target', 'env'],
+  configs: ['name', 'target', 'env'],
   ulimits: ['name'],
 };
 
@@ -104,12 +105,12 @@ export function mergedSpec(
   const merged = mergeFields(
     { ...specFromDocker(read) },
     { ...specFromDocker(written) },
-    { ...stored, task: { ...task, containers: [main] } },
+    { ...stored, task: { ...task, containers: [main && { ...main, mounts: shownMounts(main) }] } },
   ) as unknown as ServiceSpec;
   const { task: next = task } = merged;
   const placed = (containers: readonly ContainerSpec[]): readonly ContainerSpec[] =>
     containers.map((one) =>
-      one === main ? withComposeLabels(next.containers[0] ?? one, one) : one,
+      one === main ? withComposeLabels(withTaskSocket(next.containers[0] ?? one, one), one) : one,
     );
   return {
     ...merged,
@@ -146,13 +147,28 @@ function filled(written: unknown, read: unknown, [name, ...rest]: readonly strin
   return inner === undefined ? written : { ...own, [name]: inner };
 }
 
+/** Subpaths came with version 45. Without its subpath, a mount would show the whole volume. */
+function withSubpaths(read: DockerSpec, written: DockerSpec): DockerSpec {
+  const { TaskTemplate: task } = written;
+  const before = read.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+  if (task?.ContainerSpec?.Mounts === undefined) return written;
+  const Mounts = task.ContainerSpec.Mounts.map((mount) => {
+    const old = before.find((one) => one.Source === mount.Source && one.Target === mount.Target);
+    return filled(mount, old, ['VolumeOptions', 'Subpath']) as typeof mount;
+  });
+  return {
+    ...written,
+    TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Mounts } },
+  };
+}
+
 /** A client drops the fields that its version of the API does not have. They are taken from `read`. */
 export function withNewerFields(
   version: number,
   read: DockerSpec,
   written: DockerSpec,
 ): DockerSpec {
-  let spec: unknown = written;
+  let spec: unknown = version < 45 ? withSubpaths(read, written) : written;
   for (const [since, paths] of addedIn)
     for (const path of version < since ? paths.split(' ') : [])
       spec = filled(spec, read, ['TaskTemplate', ...path.split('.')]);

@@ -8,6 +8,7 @@ import * as names from './names.ts';
 import { nameIn, nanosecondsOf } from './names.ts';
 import type { DockerContainer, DockerFile, DockerMount, DockerPort } from './schema.ts';
 import type { DockerSpec, DockerTask, DockerUpdate } from './schema.ts';
+import { shownMounts } from './task-socket.ts';
 
 const list = <T>(items: readonly T[] = []): T[] | undefined =>
   items.length === 0 ? undefined : [...items];
@@ -23,15 +24,19 @@ const mountJson = (mount: Mount): DockerMount => ({
   Source: mount.source || undefined,
   Target: mount.target,
   ReadOnly: mount.isReadOnly || undefined,
-  VolumeOptions: mount.isCopyDisabled ? { NoCopy: true } : undefined,
+  VolumeOptions: unlessZero({
+    NoCopy: mount.isCopyDisabled || undefined,
+    // Docker has no subpaths of bind mounts.
+    Subpath: (mount.kind !== MountKind.BIND && mount.subpath) || undefined,
+  }),
   TmpfsOptions: unlessZero({
     SizeBytes: mount.tmpfsSizeBytes || undefined,
     Mode: mount.tmpfsMode || undefined,
   }),
 });
 
-const fileJson = ({ target, name, uid, gid, mode = 0o444 }: FileReference): DockerFile => ({
-  Name: target || name,
+const fileJson = ({ env, target, name, uid, gid, mode = 0o444 }: FileReference): DockerFile => ({
+  Name: env === '' ? target || name : `env:${env}`,
   UID: String(uid),
   GID: String(gid),
   Mode: mode,
@@ -78,7 +83,7 @@ const containerJson = (task: TaskSpec, one: ContainerSpec, image: string): Docke
   StopSignal: one.stopSignal || undefined,
   TTY: one.tty || undefined,
   ReadOnly: one.isReadOnly || undefined,
-  Mounts: list(one.mounts.map(mountJson)),
+  Mounts: list(shownMounts(one).map(mountJson)),
   StopGracePeriod: one.stopGracePeriodMs && nanosecondsOf(one.stopGracePeriodMs),
   Healthcheck: healthJson(one.health),
   Hosts: list(task.hosts.map((line) => line.replace(/^([^:]*):(.*)$/, '$2 $1'))),

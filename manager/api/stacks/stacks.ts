@@ -5,6 +5,7 @@ import {
   GetStackResponse,
   ListStackRevisionsResponse,
   ListStacksResponse,
+  ReadStackSecretsResponse,
   RemoveStackResponse,
   RollbackStackResponse,
   Stack,
@@ -15,17 +16,21 @@ import {
   StartStackResponse,
   StopStackResponse,
 } from '#proto';
-import type { Route, Service, StackRevision } from '#proto';
+import type { Service, StackRevision } from '#proto';
 import { checkedStack } from '#spec/validation';
 import { unresolvedWarning } from '../../images/index.ts';
 import {
   contentOf,
   deployStack,
   findStackRevision,
+  manifestSecrets,
+  movedPortWarnings,
+  renamedWarnings,
   requestRunState,
   servicesOfStack,
   stackImagesToResolve,
   stackRevisions,
+  staleFileWarnings,
   withKeptFiles,
 } from '../../stacks/index.ts';
 import { isOversize } from '../../store/write-queue.ts';
@@ -49,6 +54,7 @@ type StackHandlers = Pick<
   | 'listStacks'
   | 'getStack'
   | 'listStackRevisions'
+  | 'readStackSecrets'
   | 'removeStack'
 >;
 
@@ -114,10 +120,10 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       // Write nothing if the client has cancelled the call in the meantime.
       signal.throwIfAborted();
       const deployment = { ...request, spec, found: digests, hasBaseline: true };
-      let routesBefore: readonly Route[] = [];
+      let before: readonly Service[] = [];
       const write = () =>
         store.update((tx) => {
-          routesBefore = servicesOfStack(tx, name).flatMap(routesOf);
+          before = servicesOfStack(tx, name);
           return deployStack(tx, deployment, { random, nowMs: clock.now() });
         });
       const result = await write().catch((error: unknown) => {
@@ -136,7 +142,13 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [
-          ...lostGuardWarnings(routesBefore, servicesOfStack(tx, name).flatMap(routesOf)),
+          ...lostGuardWarnings(
+            before.flatMap(routesOf),
+            servicesOfStack(tx, name).flatMap(routesOf),
+          ),
+          ...movedPortWarnings(before, spec),
+          ...renamedWarnings(before, spec),
+          ...staleFileWarnings(tx, name, changes),
           ...services.flatMap((service) =>
             serviceWarnings(tx, service).map((text) => `${service.spec?.name ?? ''}: ${text}`),
           ),
@@ -204,6 +216,12 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
           revisions: revisions.map((one) => infoOf(one, stack)),
         });
       });
+    },
+
+    async readStackSecrets({ name }, { signal }) {
+      await store.readBarrier(signal);
+      const secrets = store.view((tx) => manifestSecrets(tx, name));
+      return ReadStackSecretsResponse.create({ secrets });
     },
 
     async removeStack(request) {

@@ -1,17 +1,19 @@
 /** The fields of a service that have a single value. Service files, and the flags and help of tsctl, come from this table. */
 import type { ServiceSpec } from '#proto';
 import { parseBoolean } from '../../scalars/key-value.ts';
+import { editTask } from '../edit.ts';
 import { containerSettings } from './container-settings.ts';
-import { healthSettings, readinessSettings } from './health-settings.ts';
+import { healthSettings, readinessSettings, startupSettings } from './health-settings.ts';
 import { jobSettings } from './job-settings.ts';
 import { placementSettings, slotSettings } from './placement-settings.ts';
 import { resourceSettings } from './resource-settings.ts';
-import { memorySettings, processSettings } from './runtime-options.ts';
+import { memorySettings, processSettings, storageSettings } from './runtime-options.ts';
 import type { SettingGroup, Setting, NameOf } from './setting.ts';
 import { restartSettings, updateSettings } from './update-settings.ts';
 import { EndpointMode, EndpointSpec } from '#proto';
 import { parseDuration } from '../../scalars/duration.ts';
 import { parseChoice } from '../../scalars/choice.ts';
+import { socketSetting } from './docker-socket.ts';
 
 const modes = { vip: EndpointMode.VIP, dnsrr: EndpointMode.DNSRR };
 
@@ -38,11 +40,16 @@ const endpointSettings: readonly Setting[] = [
     name: 'session-affinity',
     set: setSessionAffinity,
   },
+  {
+    name: 'domainname',
+    set: (spec, domainName) => editTask(spec, (task) => ({ ...task, domainName })),
+  },
 ];
 
 export const settingGroups: readonly SettingGroup<Setting>[] = [
-  { heading: 'Container', settings: [...containerSettings, ...processSettings] },
-  { heading: 'Health', settings: [...healthSettings, ...readinessSettings] },
+  { heading: 'Container', settings: [...containerSettings, ...processSettings, socketSetting] },
+  { heading: 'Health', settings: [...healthSettings, ...readinessSettings, ...startupSettings] },
+  { heading: 'Storage', settings: storageSettings },
   { heading: 'Network', settings: endpointSettings },
   { heading: 'Resources', settings: [...resourceSettings, ...memorySettings] },
   { heading: 'Placement', settings: [...placementSettings, ...slotSettings] },

@@ -9,7 +9,17 @@ import { shownSpec, withNotes, withUpdatedNotes } from '#gateway/docker/specs/no
 import { serviceSpecSchema } from '#gateway/docker/specs/schema';
 import type { DockerContainer, DockerSpec } from '#gateway/docker/specs/schema';
 import { specWithoutValues } from '#manager/api/roles/redaction';
-import { ContainerSpec, HealthCheck, Mount, MountKind, Placement, PortConfig } from '#proto';
+import {
+  ContainerSpec,
+  DnsName,
+  HealthCheck,
+  MappedPort,
+  Mount,
+  MountKind,
+  NetworkAttachmentConfig,
+  Placement,
+  PortConfig,
+} from '#proto';
 import { EndpointSpec, RestartPolicy, Route, ServiceSpec, TaskSpec, Toleration } from '#proto';
 import { AutoscaleSpec, SecurityOptions, UpdateConfig, toJson } from '#proto';
 import { normaliseSpec } from '#spec/validation';
@@ -73,7 +83,6 @@ test('an update from any spec to another means the same as creating the other', 
 test('a field that cannot be honoured is refused by name, in one line with advice', (t) => {
   const inMount = (fields: object) => ({ Mounts: [{ Type: 'bind', ...fields }] });
   const ofContainer: Readonly<Record<string, object>> = {
-    OpenStdin: { OpenStdin: true },
     Isolation: { Isolation: 'hyperv' },
     CredentialSpec: { Privileges: { CredentialSpec: { File: 'a' } } },
     SELinuxContext: { Privileges: { SELinuxContext: { Level: 's0' } } },
@@ -85,7 +94,6 @@ test('a field that cannot be honoured is refused by name, in one line with advic
     CreateMountpoint: inMount({ BindOptions: { CreateMountpoint: true } }),
     ReadOnlyNonRecursive: inMount({ BindOptions: { ReadOnlyNonRecursive: true } }),
     ReadOnlyForceRecursive: inMount({ BindOptions: { ReadOnlyForceRecursive: true } }),
-    Subpath: inMount({ VolumeOptions: { Subpath: 'a' } }),
     'DriverConfig.Name': inMount({ VolumeOptions: { DriverConfig: { Name: 'rexray' } } }),
     'DriverConfig.Options': inMount({ VolumeOptions: { DriverConfig: { Options: { o: 'a' } } } }),
     'TmpfsOptions.Options': inMount({ TmpfsOptions: { Options: [['exec']] } }),
@@ -100,7 +108,7 @@ test('a field that cannot be honoured is refused by name, in one line with advic
     NetworkAttachmentSpec: { NetworkAttachmentSpec: { ContainerID: 'a' } },
     Runtime: { Runtime: 'plugin' },
     LogDriver: { LogDriver: { Name: 'syslog' } },
-    'LogDriver.Options': { LogDriver: { Options: { 'max-size': '1m' } } },
+    'LogDriver.Options': { LogDriver: { Options: { 'syslog-address': 'a' } } },
     DriverOpts: { Networks: [{ DriverOpts: { a: '' } }] },
     NamedResourceSpec: {
       Resources: { Reservations: { GenericResources: [{ NamedResourceSpec: { Kind: 'a' } }] } },
@@ -161,10 +169,14 @@ const rich = stored(
     update: UpdateConfig.create({ parallelism: 1, monitorMs: 5_000, canary: 1 }),
     endpoint: EndpointSpec.create({
       sessionAffinitySeconds: 9,
+      portMap: [MappedPort.create({ port: 81, targetPort: 80 })],
+      dnsNames: [DnsName.create({ name: 'www' })],
       ports: [PortConfig.create({ targetPort: 80, publishedPort: 80, hostIp: '127.0.0.1' })],
     }),
     task: TaskSpec.create({
       initContainers: [main],
+      domainName: 'shop.test',
+      networks: [NetworkAttachmentConfig.create({ network: 'front' })],
       containers: [ContainerSpec.create({ name: 'guest', image: 'guest:1' })],
       restart: RestartPolicy.create({ delayMs: 5_000, delayMaxMs: 90_000 }),
       placement: Placement.create({ tolerations: [Toleration.create({ key: 'gpu' })] }),
@@ -176,7 +188,7 @@ test('what Docker lacks survives a whole new spec, as from docker stack deploy',
   const Mounts = read(rich).TaskTemplate?.ContainerSpec?.Mounts?.toReversed();
   const written = {
     Name: 'shop_web',
-    TaskTemplate: { ContainerSpec: { Image: 'web:2', Mounts } },
+    TaskTemplate: { ContainerSpec: { Image: 'web:2', Mounts }, Networks: [{ Target: 'front' }] },
     EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80 }] },
   };
   const task = { ...TaskSpec.create(rich.task), initContainers: [{ ...main, image: 'web:2' }] };
@@ -219,6 +231,25 @@ test('a client of an older API does not remove the fields that it cannot know', 
   t.deepEqual(withNewerFields(46, shown, old), old);
 });
 
+test('subpaths and scratch volumes survive an update, also by a client that does not know them', (t) => {
+  const mounts = [
+    Mount.create({ kind: MountKind.VOLUME, source: 'a', target: '/a', subpath: 'x' }),
+    Mount.create({ kind: MountKind.SCRATCH, source: 'b', target: '/b', isInMemory: true }),
+    Mount.create({ kind: MountKind.BIND, source: '/c', target: '/c', subpath: 'y' }),
+  ];
+  const containers = [ContainerSpec.create({ image: 'web:1', mounts })];
+  const task = TaskSpec.create({ containers, fsGroup: 5, isPidShared: true });
+  const spec = stored(ServiceSpec.create({ name: 'web', task }));
+  const shown = read(spec);
+  const all = shown.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+  t.is(all[0]?.VolumeOptions?.Subpath, 'x');
+  const Mounts = all.map((mount) => ({ ...mount, VolumeOptions: undefined }));
+  const written = withContainer(shown, { Image: 'web:2', Mounts });
+  const next = updated(spec, withNewerFields(44, shown, written)).task;
+  t.like(next, { fsGroup: 5, isPidShared: true, containers: [{ mounts }] });
+  t.is(updated(spec, written).task?.containers[0]?.mounts[0]?.subpath, '');
+});
+
 test('notes cannot show anything that the service does not have, nor volume options to a viewer', (t) => {
   const VolumeOptions = { DriverConfig: { Options: { o: 'addr=hidden' } } };
   const spec = created(
@@ -250,5 +281,27 @@ test('scaling what an operator reads changes nothing but the replicas', (t) => {
       t.deepEqual({ ...next, mode: seen.mode }, seen);
     }),
     { numRuns: 50 },
+  );
+});
+
+test("a secret in a variable is the file env:NAME for Docker's clients", (t) => {
+  const secret = (Name: string) => ({
+    SecretID: 's'.repeat(25),
+    SecretName: 'db',
+    File: { Name, UID: '0', GID: '0', Mode: 0o444 },
+  });
+  const Secrets = [secret('env:A'), secret('env:B')];
+  const spec = created(withContainer({ Name: 'web' }, { Image: 'web', Secrets }));
+  t.deepEqual(read(spec).TaskTemplate?.ContainerSpec?.Secrets, Secrets);
+  const next = updated(
+    spec,
+    withContainer(read(spec), { Secrets: [secret('env:B'), secret('db')] }),
+  );
+  t.deepEqual(
+    next.task?.containers[0]?.secrets.map(({ env, target, mode }) => [env, target, mode]),
+    [
+      ['B', '', undefined],
+      ['', 'db', 0o444],
+    ],
   );
 });

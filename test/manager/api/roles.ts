@@ -18,6 +18,7 @@ import {
   Resources,
   ResourceRequirements,
   Role,
+  EndpointSpec,
   ServiceSpec,
   StackSpec,
   StackStatus,
@@ -56,7 +57,7 @@ function stackSpec(stack: string, port: number, round: number): StackSpec {
   const { service, job, network, secret, config, volume } = namesIn(stack);
   const value = (what: string): string => `${stack}-value-${what}-${round}`;
   const check = (test: HealthCheck['test']) => HealthCheck.create({ test });
-  const file = (source: string) => [{ source, name: '', target: '', uid: 0, gid: 0 }];
+  const file = (source: string) => [{ source, name: '', target: '', uid: 0, gid: 0, env: '' }];
   const container = ContainerSpec.create({
     image: `registry.example/${stack}:1`,
     command: [value('command')],
@@ -79,11 +80,11 @@ function stackSpec(stack: string, port: number, round: number): StackSpec {
   });
   const task = TaskSpec.create({
     containers: [container],
-    networks: [{ network, aliases: [], addresses: [] }],
+    networks: [{ network, aliases: [], addresses: [], isIsolated: false }],
     resources: oneCpu,
   });
   const ports = [PortConfig.create({ targetPort: 80, publishedPort: port })];
-  const endpoint = { ports, mode: 0, sessionAffinitySeconds: 0 } as const;
+  const endpoint = EndpointSpec.create({ ports });
   const plain = TaskSpec.create({
     containers: [ContainerSpec.create({ image: 'busybox', env: container.env })],
   });
@@ -447,10 +448,10 @@ test('conflicts with hidden objects are refused without naming them', async (t) 
   await create('createVolume', { name: 'shop_open', labels });
   const container = ContainerSpec.create({
     image: 'busybox',
-    secrets: [{ source: 'shop_open', name: '', target: '', uid: 0, gid: 0 }],
+    secrets: [{ source: 'shop_open', name: '', target: '', uid: 0, gid: 0, env: '' }],
     mounts: [Mount.create({ kind: MountKind.CLUSTER, source: 'shop_open', target: '/open' })],
   });
-  const networks = [{ network: 'shop_open', aliases: [], addresses: [] }];
+  const networks = [{ network: 'shop_open', aliases: [], addresses: [], isIsolated: false }];
   const task = TaskSpec.create({ containers: [container], networks });
   await change(root, 'zebra-loose', (spec) => ({ ...spec, task }));
   const { endpoint } = stored('zebra_web')?.spec ?? {};
@@ -471,7 +472,7 @@ test('conflicts with hidden objects are refused without naming them', async (t) 
 
 test('a service keeps what an admin has given it from outside its stack', async (t) => {
   const { as, change, control, stored } = await twoStacks();
-  const networks = [{ network: 'zebra_net', aliases: [], addresses: [] }];
+  const networks = [{ network: 'zebra_net', aliases: [], addresses: [], isIsolated: false }];
   await change(root, 'shop_web', (spec) => ({
     ...spec,
     allowFrom: ['zebra_web'],

@@ -24,6 +24,8 @@ export interface SpecContext extends ConfinementHost {
   readonly readOnlyFolders: ReadonlySet<string>;
   /** containerd's hard limit of open files; undefined if it is not known. */
   readonly openFilesMax: number | undefined;
+  /** The process namespace to join; undefined = a new one. */
+  readonly pidNamespacePath?: string | undefined;
 }
 
 /** Containers with the same value, i.e. the containers of one task, share a shim. */
@@ -32,7 +34,7 @@ const shimGroupAnnotation = 'io.containerd.runc.v2.group';
 function namespaces(plan: ContainerPlan, context: SpecContext): OciSpec['linux']['namespaces'] {
   const path = plan.networkNamespacePath;
   return [
-    { type: 'pid' },
+    { type: 'pid', ...(context.pidNamespacePath ? { path: context.pidNamespacePath } : {}) },
     { type: 'ipc' },
     { type: 'uts' },
     { type: 'mount' },
@@ -68,6 +70,11 @@ export function buildSpec(plan: ContainerPlan, context: SpecContext): OciSpec {
   const cwd = plan.workingDirectory === '' ? '/' : plan.workingDirectory;
   if (!cwd.startsWith('/'))
     throw new ClusterError('INVALID_SPEC', `working directory '${cwd}' is not an absolute path`);
+  if (plan.security.isNonRoot && context.user.uid === 0)
+    throw new ClusterError(
+      'INVALID_SPEC',
+      `container ${plan.containerName} would run as root, which non-root (runAsNonRoot) forbids: set another user, or use an image that has one`,
+    );
   const confinement = confinementOf(plan, context);
   const { capabilities, seccomp, apparmorProfile } = confinement;
   // Users other than root start without capabilities, as after execve(2).
@@ -99,6 +106,7 @@ export function buildSpec(plan: ContainerPlan, context: SpecContext): OciSpec {
       cgroupsPath: cgroupPathOf(context.cgroupParent, plan.id),
       resources: cgroupResources(plan, context.devices, context),
       sysctl: sysctls(plan),
+      ...(plan.mounts.some(({ isSlave }) => isSlave) ? { rootfsPropagation: 'rslave' } : {}),
       maskedPaths: confinement.maskedPaths,
       readonlyPaths: confinement.readonlyPaths,
       ...(context.devices.length === 0 ? {} : { devices: context.devices.map(({ node }) => node) }),
@@ -146,7 +154,8 @@ function taskMount(mount: ContainerMount, folders: ReadonlySet<string>): OciMoun
   const access = mount.isReadOnly ? 'ro' : 'rw';
   if (mount.kind === 'bind') {
     const isThroughout = mount.isReadOnly && folders.has(mount.source);
-    const options = ['rbind', 'rprivate', access, ...(isThroughout ? ['rro'] : [])];
+    const propagation = mount.isSlave === true ? 'rslave' : 'rprivate';
+    const options = ['rbind', propagation, access, ...(isThroughout ? ['rro'] : [])];
     return { destination: mount.target, type: 'bind', source: mount.source, options };
   }
   const size = mount.sizeBytes > 0 ? [`size=${mount.sizeBytes}`] : [];
