@@ -5,6 +5,7 @@ import { project, run } from './steps.ts';
 export const releases = [
   'f656e12d9a1a4d80849485dabc791d08c67beb6b',
   '9cc264ea3bfef1f62e44474d4347e37dd9848d9b',
+  '2e1eb0f6b6f9ee57cb79d9dfcc098629fc5e1c36',
 ] as const;
 
 const fetchDeadlineMs = 60_000;
