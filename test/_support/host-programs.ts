@@ -7,19 +7,32 @@ import { run } from './command.ts';
 export type Suite = 'bookworm' | 'trixie' | 'sid';
 
 const cache = '/var/cache/tessera-tests';
+const runtimePrograms = 'containerd containerd-shim-runc-v2 runc';
+
+async function unpack(
+  name: string,
+  suite: Suite,
+  packages: string,
+  programs: string,
+): Promise<string> {
+  mkdirSync(cache, { recursive: true });
+  const folder = join(cache, name);
+  const script = [join(import.meta.dirname, 'unpack-suite.sh'), suite, folder, packages, programs];
+  await run(['flock', `${folder}.lock`, 'sh', ...script], { deadlineMs: 600_000 });
+  return join(folder, 'bin');
+}
 
 /**
  * A folder to put first on PATH, with the containerd, containerd-shim-runc-v2, ctr, runc, crun and nft of the suite. The
  * first call on a machine downloads them, while other callers wait. Remove the suite's folder in `cache` to get newer ones.
  * The agent searches fixed folders instead of PATH: give the folder to `Lab.up` or use `runsInOwnNamespaces`.
  */
-export async function programsOf(suite: Suite): Promise<string> {
-  mkdirSync(cache, { recursive: true });
-  const folder = join(cache, suite);
-  const script = join(import.meta.dirname, 'unpack-suite.sh');
-  await run(['flock', `${folder}.lock`, 'sh', script, suite, folder], { deadlineMs: 600_000 });
-  return join(folder, 'bin');
-}
+export const programsOf = (suite: Suite): Promise<string> =>
+  unpack(suite, suite, 'containerd runc crun nftables', `${runtimePrograms} ctr crun nft`);
+
+/** The same with the newest dockerd of Debian, and the programs that it starts. */
+export const newestDockerd = (): Promise<string> =>
+  unpack('dockerd', 'sid', 'docker.io', `${runtimePrograms} dockerd docker-proxy`);
 
 /** Lets each host of a lab run its own version of tesserad, which can be replaced while the lab runs. */
 export class HostPrograms {

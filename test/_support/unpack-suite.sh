@@ -1,8 +1,8 @@
 #!/bin/sh
-# Usage: unpack-suite.sh SUITE DIR. Fills DIR/bin with the containerd, runc, crun and nft of a Debian suite, unless it
+# Usage: unpack-suite.sh SUITE DIR PACKAGES PROGRAMS. Fills DIR/bin with programs of a Debian suite, unless it
 # exists. The packages come from the mirror that apt uses; apt's own sources, lists and installed packages are not changed.
 set -eu
-suite=$1 dir=$2
+suite=$1 dir=$2 packages=$3 programs=$4
 [ ! -d "$dir/bin" ] || exit 0
 rm -rf "$dir"
 mkdir -p "$dir/apt/lists/partial" "$dir/apt/archives/partial" "$dir/apt/none" "$dir/new"
@@ -18,13 +18,14 @@ apt() {
     -o Acquire::Languages=none -o Acquire::Retries=3 "$@"
 }
 apt update --error-on=any
-apt install --download-only --no-install-recommends containerd runc crun nftables
+# shellcheck disable=SC2086 # A list of words.
+apt install --download-only --no-install-recommends $packages
 for package in apt/archives/*.deb; do dpkg-deb --extract "$package" root; done
 rm -rf apt
 
 # A script that calls the loader would not do: the shim and the OCI runtimes start themselves again from /proc/self/exe.
 libraries=$(find "$dir/root" -type d -path '*/lib/*-linux-gnu' | paste -sd:)
-for name in containerd containerd-shim-runc-v2 ctr runc crun nft; do
+for name in $programs; do
   cp "$(find root -type f -path "*bin/$name")" "new/$name"
   loader=$(basename "$(patchelf --print-interpreter "new/$name")")
   patchelf --force-rpath --set-rpath "$libraries" "new/$name"

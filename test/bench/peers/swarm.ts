@@ -21,6 +21,8 @@ export interface SwarmSite {
   readonly name: string;
   /** The first three bytes of the hosts' addresses. */
   readonly network: string;
+  /** A folder with dockerd that comes first on its PATH. */
+  readonly path?: string;
 }
 
 export interface SwarmService {
@@ -110,6 +112,10 @@ exec dockerd --data-root "$1/lib" --exec-root /run/docker -H "unix://$1/docker.s
       [...enter, 'bash', '-c', script, 'bash', this.folder, this.#group, this.#enterGroup()],
       {
         stdio: ['ignore', log, log],
+        env: {
+          ...process.env,
+          PATH: [this.#site.path ?? [], process.env['PATH']].flat().join(':'),
+        },
       },
     );
     await poll(`dockerd ${this.number} answers`, () => this.docker('version').then(() => true));
