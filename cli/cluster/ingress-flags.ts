@@ -75,3 +75,14 @@ export function withIngressFlags(
     sharedHosts: [...new Set([...shared, ...(flags.ingressShareAdd ?? []).map(lowerHost)])],
   };
 }
+
+/** The settings that differ from their defaults, for `tsctl info`. */
+export function ingressLines(spec = IngressSpec.create()): readonly string[] {
+  const settings = {
+    'node label': spec.nodeLabel,
+    'PROXY protocol from': spec.proxyProtocolFrom.join(', '),
+    'trusted proxies': spec.trustedProxies.join(', '),
+    'shared names': spec.sharedHosts.join(', '),
+  };
+  return Object.entries(settings).flatMap(([name, value]) => (value ? `${name} ${value}` : []));
+}

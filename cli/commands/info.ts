@@ -24,6 +24,7 @@ import {
   withRotation,
 } from '../cluster/root-rotation.ts';
 import type { RotationView } from '../cluster/root-rotation.ts';
+import { ingressLines } from '../cluster/ingress-flags.ts';
 import { schedulingLines } from '../cluster/scheduling-flags.ts';
 
 export const command: CommandModule = {
@@ -38,9 +39,9 @@ export const command: CommandModule = {
       const format = formatOf(options.format, listFormats);
       const connection = await cli.connect();
       const info = await daemonInfo(connection);
-      const { root = [], rotation, scheduling } = await clusterOf(cli, connection, info);
-      if (format === 'table' || format === 'name')
-        printInfo(cli, connection.target, info, scheduling, root);
+      const cluster = await clusterOf(cli, connection, info);
+      const { rotation, scheduling } = cluster;
+      if (format === 'table' || format === 'name') printInfo(cli, connection.target, info, cluster);
       else printValue(cli, format, withRotation(shownInfo(info, scheduling), rotation));
     });
   },
@@ -50,6 +51,7 @@ const clusterDeadlineMs = 2_000;
 
 interface ClusterInfo {
   readonly scheduling?: SchedulingSpec;
+  readonly ingress?: readonly string[];
   readonly rotation?: RotationView | undefined;
   /** Rotation or upcoming expiry of the root certificate. */
   readonly root?: readonly string[];
@@ -66,7 +68,7 @@ async function clusterOf(
     const { cluster, view } = await readRotation(connection, { deadlineMs: clusterDeadlineMs });
     const scheduling = cluster?.spec?.scheduling ?? SchedulingSpec.create();
     const root = view === undefined ? expiryLines(cluster, clock.now()) : rotationLines(view);
-    return { scheduling, rotation: view, root };
+    return { scheduling, rotation: view, root, ingress: ingressLines(cluster?.spec?.ingress) };
   } catch {
     // The daemon's own information is still shown.
     return {};
@@ -97,8 +99,7 @@ function printInfo(
   cli: Cli,
   { host, context = 'default' }: Connection['target'],
   info: InfoResponse,
-  scheduling: SchedulingSpec | undefined,
-  root: readonly string[],
+  { scheduling, root = [], ingress = [] }: ClusterInfo,
 ): void {
   // A locked manager cannot read its role.
   const isMember = info.state !== LocalState.INACTIVE && info.state !== LocalState.LOCKED;
@@ -120,6 +121,7 @@ function printInfo(
     ],
     ['Managers', info.managerAddresses.join(', ')],
     ...(scheduling === undefined ? [] : schedulingLines(scheduling)),
+    ['Ingress', ingress.join(`\n${' '.repeat(13)}`)],
     ['Root CA', root.join(`\n${' '.repeat(13)}`)],
     ['Version', info.tesseraVersion],
     ['Daemon pid', info.pid === 0 ? '' : String(info.pid)],

@@ -113,7 +113,7 @@ function failed(model: Convergence, error: unknown): unknown {
   if (isTransient(error))
     return new ClusterError(
       'UNAVAILABLE',
-      `${messageOf(error)}. The operation continues in the background: see 'tsctl service ps'`,
+      `${messageOf(error)}. The operation continues in the background: see 'tsctl service ps SERVICE'`,
       { cause: error },
     );
   return error instanceof ClusterError ? error : new ClusterError('INTERNAL', messageOf(error));

@@ -99,7 +99,7 @@ function notesOf(
     ...(summary.credentialsRemoved === 0
       ? []
       : [
-          `All ${summary.credentialsRemoved} tokens, devices and invitations were removed, since some may have been revoked after the backup. Check 'tsctl user ls', then run 'tsctl user invite' and 'tsctl token create'.`,
+          `All ${summary.credentialsRemoved} tokens, devices and invitations were removed, since some may have been revoked after the backup. Check 'tsctl user ls', then run 'tsctl user invite USER' and 'tsctl token create NAME'.`,
         ]),
     "If the backup may have been disclosed, rotate the root CA next: 'tsctl swarm ca --rotate'.",
     ...(isLocked

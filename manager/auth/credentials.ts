@@ -43,7 +43,7 @@ export function issueCredential(
   if (credentialsOf(tx, fields.userId ?? '').length >= credentialsPerUserMax)
     throw new ClusterError(
       'LIMIT_EXCEEDED',
-      `the user has ${credentialsPerUserMax} tokens, devices and invitations: remove some first, see 'tsctl user inspect'`,
+      `the user has ${credentialsPerUserMax} tokens, devices and invitations: remove some first, see 'tsctl user inspect USER'`,
     );
   const [id, secret] = [
     newId(random),

@@ -38,5 +38,5 @@ export function taskSubject(tx: ReadTransaction, { taskId, nodeId }: TaskCaller)
 export const endedTask = (): ClusterError =>
   new ClusterError(
     'UNAUTHENTICATED',
-    "this socket belongs to a task that is not running on this node: see 'tsctl service ps'",
+    "this socket belongs to a task that is not running on this node: see 'tsctl service ps SERVICE'",
   );

@@ -14,7 +14,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "A provider gives nobody a role until it has rules: see 'tsctl auth-rule create'.",
+        "A provider gives nobody a role until it has rules: see 'tsctl auth-rule create --help'.",
       )
       .argument('<NAME>', 'name of the provider')
       .option('--type <type>', 'oidc for people, github or gitlab for CI jobs (default oidc)')

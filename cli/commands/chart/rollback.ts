@@ -18,7 +18,7 @@ export const command: CommandModule = {
       .argument('<NAME>', 'name of the release')
       .argument(
         '[REVISION]',
-        "revision to restore, see 'tsctl chart history' (default: undo the last upgrade)",
+        "revision to restore, see 'tsctl chart history NAME' (default: undo the last upgrade)",
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services');

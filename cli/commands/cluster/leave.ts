@@ -14,7 +14,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "Stops the tasks on this node and deletes its cluster state. Run 'tsctl node drain --wait' first if it has volumes.",
+        "Stops the tasks on this node and deletes its cluster state. Run 'tsctl node drain --wait NODE' first if it has volumes.",
       )
       .option(
         '-f, --force',

@@ -26,7 +26,7 @@ export const command: CommandModule = {
           "tasks stay on the node unless --ignore-budgets is given. Use 'tsctl why TASK' to see why a " +
           'task has not been moved. Cluster volumes are moved too, also those without tasks; local volumes and bind ' +
           'mounts stay.\n\n' +
-          "The drain continues in the background after this command exits, until you run 'tsctl node uncordon'.",
+          "The drain continues in the background after this command exits, until you run 'tsctl node uncordon NODE'.",
       )
       .argument('<NODE...>', 'names or IDs of nodes')
       .option('--wait', 'wait until no tasks and no cluster volumes are left on the nodes')

@@ -12,7 +12,7 @@ export const command: CommandModule = {
       .argument('<SERVICE>', 'name or ID of the service')
       .argument(
         '[REVISION]',
-        "revision to compare from, see 'tsctl service history' (default: previous)",
+        "revision to compare from, see 'tsctl service history SERVICE' (default: previous)",
       )
       .argument('[REVISION]', 'revision to compare to (default: current)');
     addExamples(command, [

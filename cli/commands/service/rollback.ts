@@ -19,7 +19,7 @@ export const command: CommandModule = {
       .argument('<SERVICE>', 'name or ID of the service')
       .option(
         '--to <revision>',
-        "revision to roll back to, see 'tsctl service history'; the number of replicas is not changed",
+        "revision to roll back to, see 'tsctl service history SERVICE'; the number of replicas is not changed",
       )
       .option('-q, --quiet', 'suppress progress output');
     addWaitFlags(command, 'exit immediately instead of waiting for the service to converge');

@@ -21,7 +21,7 @@ export const command: CommandModule = {
       .argument('<STACK>', 'name of the stack')
       .argument(
         '[REVISION]',
-        "earlier revision, see 'tsctl stack history' (default: the previous one)",
+        "earlier revision, see 'tsctl stack history STACK' (default: the previous one)",
       )
       .argument('[REVISION]', 'later revision (default: the current one)');
     addProjectFlags(command);

@@ -20,7 +20,7 @@ export const command: CommandModule = {
       .argument('<STACK>', 'name of the stack')
       .option(
         '--to <revision>',
-        "restore this revision, see 'tsctl stack history' (default: undo the last deployment)",
+        "restore this revision, see 'tsctl stack history STACK' (default: undo the last deployment)",
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services');

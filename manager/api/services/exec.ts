@@ -36,7 +36,7 @@ export function runningTask(tx: ReadTransaction, ref: string): Task {
   if (named !== undefined) return requireRunning(named);
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `no task of service ${service?.spec?.name ?? ref} is running: see 'tsctl service ps'`,
+    `no task of service ${service?.spec?.name ?? ref} is running: see 'tsctl service ps ${service?.spec?.name ?? ref}'`,
   );
 }
 
@@ -45,7 +45,7 @@ function requireRunning(task: Task): Task {
   if (state === TaskState.RUNNING) return task;
   throw new ClusterError(
     'FAILED_PRECONDITION',
-    `task ${shortId(task.id)} is not running (${TaskStateNames[state]}): see 'tsctl service ps'`,
+    `task ${shortId(task.id)} is not running (${TaskStateNames[state]}): see 'tsctl service ps ${task.serviceName}'`,
   );
 }
 

@@ -83,7 +83,7 @@ function providerForJob(tx: ReadTransaction, idToken: string): Stored {
   if (found !== undefined) return found;
   throw new ClusterError(
     'UNAUTHENTICATED',
-    `this cluster has no provider for CI with the issuer ${quoted(typeof issuer === 'string' ? issuer : '')}: ask an admin to run 'tsctl auth-provider create'`,
+    `this cluster has no provider for CI with the issuer ${quoted(typeof issuer === 'string' ? issuer : '')}: ask an admin to add one with 'tsctl auth-provider create'`,
   );
 }
 

@@ -42,7 +42,7 @@ export function logIn(
           .slice(0, 10)
           .map((one) => quoted(one))
           .join(', ') || 'none'
-      }): ask an admin to run 'tsctl auth-rule create'`,
+      }): ask an admin to add one with 'tsctl auth-rule create'`,
       {
         details: {
           identity: knownUser(tx, provider, claims)?.name ?? freeName(tx, provider, claims, 'new'),

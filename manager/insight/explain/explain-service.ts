@@ -95,7 +95,8 @@ function restartNotes(snapshot: ClusterSnapshot, all: readonly TaskInSlot[]): re
       restartDetails(task, slot, false).map((text) => `task ${snapshot.taskName(task)}: ${text}`),
     );
   const more = all.length - restartedMax;
-  return more > 0 ? [...notes, `more restarted tasks: ${more}; see 'tsctl service ps'`] : notes;
+  const see = `see 'tsctl service ps ${all[0]?.task.serviceName}'`;
+  return more > 0 ? [...notes, `more restarted tasks: ${more}; ${see}`] : notes;
 }
 
 /** The slots that should have a task, each with its tasks, oldest first. */

@@ -23,7 +23,7 @@ const pod: SupportTable = {
   hostUsers: refused('tasks have no user namespaces', 'true'),
   shareProcessNamespace: yes,
   enableServiceLinks: idle('variables such as `NAME_SERVICE_HOST` are never set'),
-  imagePullSecrets: ignored("give the cluster the credentials with 'tsctl registry login'"),
+  imagePullSecrets: ignored("give the cluster the credentials with 'tsctl login'"),
   nodeName: yes,
   nodeSelector: translated(
     'every node has `kubernetes.io/hostname`, `os` and `arch`; add other labels yourself',

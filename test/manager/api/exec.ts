@@ -30,6 +30,7 @@ async function make() {
       slot,
       nodeId,
       serviceId: service?.id ?? '',
+      serviceName: 'web',
       desiredState: TaskState.RUNNING,
       status: TaskStatus.create({ state }),
     });
@@ -69,7 +70,7 @@ test('a task name resolves to the running task in its slot, an id only to that t
   t.is((await open('web.1')).taskId, 't1');
   t.is(
     await refusal(open('new')),
-    "FAILED_PRECONDITION: task new is not running (PREPARING): see 'tsctl service ps'",
+    "FAILED_PRECONDITION: task new is not running (PREPARING): see 'tsctl service ps web'",
   );
 });
 
