@@ -15,7 +15,12 @@ import { ConcurrencyLimiter } from './concurrency-limiter.ts';
 import { healthChecksMax } from './health/health-monitor.ts';
 import type { OpenNetworkProbe } from './health/probes.ts';
 import { gatewaysOfTask } from './network/view/gateways.ts';
-import { isolationError, isRouted, targetsOfTask } from './network/view/targets.ts';
+import {
+  isolationError,
+  isRouted,
+  routedPortsOfTask,
+  targetsOfTask,
+} from './network/view/targets.ts';
 import type { NetworkView } from './network/view/view.ts';
 import { isFinal, orphanTask } from './task/task-spec.ts';
 import type { NetworkAttachment, TaskNetworks } from './runtime/network-port.ts';
@@ -350,6 +355,7 @@ export class Reconciler {
       lease: this.lease,
       isRouted: (task) => isRouted(this.#options.networkView, task),
       targetsOf: (task) => targetsOfTask(this.#options.networkView, task),
+      routedPortsOf: (task) => routedPortsOfTask(this.#options.networkView, task),
       areNetworksSettled: () => this.#options.areNetworksSettled(),
       isolationErrorOf: (task) =>
         isolationError(this.#options.networkView, task, this.#options.isolationProblem()),

@@ -30,7 +30,10 @@ export interface NetworkAttachment {
 }
 
 /** Listening ports, e.g. `80/tcp`, with the number of connections that are not accepted yet. */
-export type ListeningSockets = ReadonlyMap<string, number>;
+export interface ListeningSockets extends ReadonlyMap<string, number> {
+  /** Sockets that cannot be reached from outside, by the same keys: their address. */
+  readonly loopback?: ReadonlyMap<string, string>;
+}
 
 /** Concurrent calls share one batch of changes to the host. All are idempotent by task. */
 export interface TaskNetworks {

@@ -7,6 +7,9 @@ import type { TaskFacts } from '#spec/template/task-templates';
 import type { Task, TaskSpec } from '#proto';
 import type { ListeningSockets, NetworkRequest } from '../runtime/network-port.ts';
 import type { ContainerState } from '../runtime/port.ts';
+import { startTargetsOf } from './port-steps.ts';
+import { closedRouteOf } from './route-ports.ts';
+import { taskStats } from './task-stats.ts';
 import { releaseLogs } from './release-logs.ts';
 import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
 import { contentOf, payloadFilesOf, withPayloadVariables } from './payload-files-of.ts';
@@ -447,7 +450,7 @@ async function checkPorts(
   reason: PortCheck['reason'],
 ): Promise<void> {
   const pid = [...record.containers.values()].find(({ phase }) => phase === 'running')?.pid ?? 0;
-  const targets = record.targets;
+  const targets = reason === 'start' ? startTargetsOf(record) : record.targets;
   let known: ListeningSockets = new Map();
   try {
     known = await host.networks.sockets(pid);
@@ -457,7 +460,10 @@ async function checkPorts(
   }
   const atMs = host.clock.monotonic();
   const before = record.portCheck?.reason === reason ? record.portCheck : undefined;
+  const { routedPorts } = record;
+  const cpuUs = routedPorts.length === 0 ? 0 : (taskStats(record, host.runtime)?.cpuUs ?? 0);
   record.portCheck = {
+    closedRoute: closedRouteOf(routedPorts, known, { atMs, cpuUs }, before?.closedRoute),
     reason,
     firstAtMs: before?.firstAtMs ?? atMs,
     atMs,

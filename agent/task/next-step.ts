@@ -16,7 +16,7 @@ import { volumeNeeds } from './container-plan.ts';
 import { postStart, preStop } from './hooks.ts';
 import { restartStep } from './local-restart.ts';
 import { isRunning, needsStopSignal, runningText, setPorts } from './port-steps.ts';
-import { waitForConnections, waitForListeners, waitForRules } from './port-steps.ts';
+import { listenFailure, waitForConnections, waitForListeners, waitForRules } from './port-steps.ts';
 import { exitText, withState } from './status.ts';
 import type { ContainerSignal, HostStep, Step } from './steps.ts';
 import type { TaskView } from './task-record.ts';
@@ -130,7 +130,7 @@ function interruptedStart(
 function runStep(view: TaskView, nowMs: number): Step {
   const containers = containersOf(view.task);
   // Checked before exits, which the stop signal may have caused.
-  const unhealthy = unhealthyStep(view, nowMs);
+  const unhealthy = unhealthyStep(view, nowMs) ?? notListeningStep(view, nowMs);
   if (unhealthy !== undefined) return unhealthy;
   const failed = containers.find((container) => hasFailed(view, containers, container));
   if (failed !== undefined) return failStep(view, exitText(view, failed), nowMs);
@@ -191,6 +191,15 @@ function failStep(view: TaskView, error: string, nowMs: number): Step {
   const stopping = stopContainers(view, nowMs);
   if (stopping !== undefined) return stopping;
   return { kind: 'status', status: withState(view, TaskState.FAILED, 'failed', error) };
+}
+
+function notListeningStep(view: TaskView, nowMs: number): Step | undefined {
+  const failure = listenFailure(view);
+  if (failure === undefined) return undefined;
+  const step = failStep(view, failure.error, nowMs);
+  return step.kind === 'status'
+    ? { ...step, status: { ...step.status, closedRoutePort: failure.port } }
+    : step;
 }
 
 /** Maximum time an unhealthy task waits for other hosts to stop routing connections to it. */

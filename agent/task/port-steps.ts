@@ -1,9 +1,16 @@
 /**
- * Published ports. A task is RUNNING once something listens on them, so that traffic is routed only to tasks that answer.
+ * Published and routed ports. A task is RUNNING once something listens on them, so that traffic is routed only to tasks that answer.
  * It gets its stop signal once its server has accepted all pending connections. Pure.
  */
 import type { Ms } from '#lib';
 import type { ContainerState } from '../runtime/port.ts';
+import {
+  closedRouteText,
+  routeDeadlineMs,
+  routeFailureText,
+  routeTimeoutMs,
+} from './route-ports.ts';
+import { withState } from './status.ts';
 import type { Step } from './steps.ts';
 import type { PortCheck, TaskView } from './task-record.ts';
 
@@ -17,15 +24,44 @@ export const acceptTimeoutMs = 1_000;
 const checkPauseMinMs = 5;
 const checkPauseMaxMs = 200;
 
+/** A closed port of a route is shown in the task's status after this. */
+const noticeMs = 5_000;
+
+export const startTargetsOf = ({ targets, routedPorts }: TaskView): readonly string[] => [
+  ...new Set([...targets, ...routedPorts.map((port) => `${port}/tcp`)]),
+];
+
 export function waitForListeners(view: TaskView, nowMs: number): Step | undefined {
-  const check = view.portCheck;
+  const { portCheck: check, status, task } = view;
   if (check?.reason !== 'start')
-    return view.targets.length > 0 ? { kind: 'look', reason: 'start' } : undefined;
-  return check.closed.length === 0 ? undefined : nextCheck(check, nowMs, listenTimeoutMs(view));
+    return startTargetsOf(view).length > 0 ? { kind: 'look', reason: 'start' } : undefined;
+  if (check.closed.length === 0) return undefined;
+  const { closedRoute } = check;
+  const isRequired = closedRoute !== undefined && task.listenTimeoutMs !== undefined;
+  const next = nextCheck(check, nowMs, isRequired ? Infinity : listenTimeoutMs(view));
+  if (next === undefined || check.atMs - check.firstAtMs < noticeMs) return next;
+  const error = closedRoute === undefined ? '' : closedRouteText(closedRoute);
+  return error === status.error
+    ? next
+    : { kind: 'status', status: withState(view, status.state, status.message, error) };
 }
 
-const listenTimeoutMs = ({ targets, portCheck }: TaskView): Ms =>
-  portCheck?.closed.length === targets.length ? allClosedTimeoutMs : someClosedTimeoutMs;
+function listenTimeoutMs(view: TaskView): Ms {
+  if (view.portCheck?.closed.length !== startTargetsOf(view).length) return someClosedTimeoutMs;
+  return view.routedPorts.length > 0 ? routeTimeoutMs : allClosedTimeoutMs;
+}
+
+/** Set if the task had to listen on a route's port and did not. It lasts, since the ports are then not checked again. */
+export function listenFailure({
+  task,
+  portCheck: check,
+}: TaskView): { readonly port: number; readonly error: string } | undefined {
+  const route = check?.closedRoute;
+  if (check?.reason !== 'start' || route === undefined || task.listenTimeoutMs === undefined)
+    return undefined;
+  if (check.atMs < routeDeadlineMs(route, check.firstAtMs, task.listenTimeoutMs)) return undefined;
+  return { port: route.port, error: routeFailureText(route, check.atMs - check.firstAtMs) };
+}
 
 export function waitForConnections(view: TaskView, nowMs: number): Step | undefined {
   if (!needsStopSignal(view) || view.targets.length === 0) return undefined;

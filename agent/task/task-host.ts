@@ -51,6 +51,7 @@ export interface TaskHost extends HealthHost {
   usesVolume(volumeId: string): boolean;
   /** The task's ports that traffic is routed to, e.g. `80/tcp`. */
   targetsOf(task: Task): readonly string[];
+  routedPortsOf(task: Task): readonly number[];
   /** If false, this host may still route traffic to tasks that have stopped. */
   areNetworksSettled(): boolean;
   /** Set if the task is on an isolated network whose rules this host cannot enforce. */

@@ -7,10 +7,11 @@ import type { ContainerState, ImageConfig } from '../runtime/port.ts';
 import { startAttemptOf } from './container-labels.ts';
 import { heldBy } from './generic-resources.ts';
 import type { HeldResources } from './generic-resources.ts';
+import type { ClosedRoute } from './route-ports.ts';
 import type { TaskHost } from './task-host.ts';
 import { containersOf, isFinal } from './task-spec.ts';
 
-/** The state of the task's published ports inside its network namespace. Times are monotonic. */
+/** The state of the task's published and routed ports inside its network namespace. Times are monotonic. */
 export interface PortCheck {
   readonly reason: 'start' | 'stop';
   readonly firstAtMs: number;
@@ -19,6 +20,7 @@ export interface PortCheck {
   readonly closed: readonly string[];
   /** Connections that are established but not accepted yet. */
   readonly waiting: number;
+  readonly closedRoute?: ClosedRoute | undefined;
 }
 
 /** Everything that `nextStep` bases its decision on. */
@@ -64,6 +66,8 @@ export interface TaskView {
   readonly hookError: string;
   /** The task's ports that traffic is routed to, e.g. `80/tcp`; none in the host's own namespace. */
   readonly targets: readonly string[];
+  /** The TCP ports that proxies connect to. */
+  readonly routedPorts: readonly number[];
   /** This host's network rules may still route traffic to the task: they are older than its assignment. */
   readonly mayReceiveTraffic: boolean;
   /** The cluster's hosts route new connections to the task. */
@@ -95,6 +99,7 @@ export interface TaskView {
 type NetworkFacts = Pick<
   TaskHost,
   | 'targetsOf'
+  | 'routedPortsOf'
   | 'areNetworksSettled'
   | 'isRouted'
   | 'isolationErrorOf'
@@ -170,6 +175,10 @@ export class TaskRecord implements TaskView {
 
   get targets(): readonly string[] {
     return this.network?.namespacePath === '' ? [] : this.#host.targetsOf(this.task);
+  }
+
+  get routedPorts(): readonly number[] {
+    return this.#host.routedPortsOf(this.task);
   }
 
   get mayReceiveTraffic(): boolean {

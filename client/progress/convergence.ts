@@ -256,7 +256,13 @@ function placeView(service: Service, label: string, tasks: readonly Task[]): Pla
   const isLost = !isDone && isGivenUp(newest, current, restart);
   const before = current[current.indexOf(newest) + 1];
   const error = reasonOf(newest) || (before === undefined ? '' : reasonOf(before));
+  const deaf = current.find(
+    ({ status, meta }) =>
+      status?.closedRoutePort !== undefined &&
+      (meta?.updatedAtMs ?? 0) >= (service.meta?.updatedAtMs ?? 0),
+  );
   return {
+    ...(deaf === undefined || isDone ? {} : { routeError: reasonOf(deaf) }),
     label,
     state: (TaskStateNames[state] ?? '').toLowerCase(),
     error: isDone ? '' : error,

@@ -12,6 +12,8 @@ export interface PlaceView {
   readonly isDone: boolean;
   /** It failed and will not be restarted. */
   readonly isLost: boolean;
+  /** Why a task has failed to listen on the port of a route, since the service was changed. */
+  readonly routeError?: string;
 }
 
 export interface ConvergenceView {
@@ -81,6 +83,9 @@ export function failureOf(
   if (state === UpdateState.PAUSED) return `update paused: ${message}`;
   if (state === UpdateState.ROLLBACK_PAUSED) return `rollback paused: ${message}`;
   if (state === UpdateState.ROLLBACK_COMPLETED && !isRollback) return `rolled back: ${message}`;
+  // An update has a failure action of its own.
+  const deaf = places.find(({ routeError }) => routeError !== undefined);
+  if (state === UpdateState.NONE && deaf !== undefined) return `${deaf.label}: ${deaf.routeError}`;
   const lost = places.filter((place) => place.isLost);
   const isOpen = places.some((place) => !place.isLost && !place.isDone);
   if (lost.length === 0 || isOpen) return undefined;

@@ -1,10 +1,13 @@
 import { newId } from '#lib';
-import { Task, TaskState, TaskStatus } from '#proto';
+import type { Ms } from '#lib';
+import { Task, TaskState, TaskStatus, UpdateState } from '#proto';
 import type { Service } from '#proto';
-import { needsAddresses } from '../tasks/network-needs.ts';
+import { kindLabel } from '#spec/namespace';
+import { isRouteTarget, needsAddresses } from '../tasks/network-needs.ts';
 import type { PlanContext } from './plan.ts';
 import { hostPortsOf } from '../tasks/service-config.ts';
 import type { Slot } from '../tasks/slot.ts';
+import { updateStateOf } from '../tasks/update-state.ts';
 
 export interface NewTaskOptions {
   /** RUNNING, or READY for a task that must wait. */
@@ -19,6 +22,26 @@ export const runNow: NewTaskOptions = {
   runNotBeforeMs: 0,
   restartCount: 0,
 };
+
+/** How long a spec counts as new without an update that tests it. */
+const trialMs: Ms = 60 * 60_000;
+/** Kubernetes' default deadline. Pods have no dependencies, and may wait idly for their database. */
+const podStartMs: Ms = 10 * 60_000;
+
+/**
+ * A new version must listen on the ports of its routes. Tasks of an established one run regardless, also after a rollback:
+ * their other routes and ports may be in use.
+ */
+function listenTimeoutOf(service: Service, nowMs: Ms): Ms | undefined {
+  const { spec, meta, specVersion, authPorts } = service;
+  if (!isRouteTarget(spec) && authPorts.length === 0) return undefined;
+  const state = updateStateOf(service);
+  const sinceMs = (specVersion === 1 ? meta?.createdAtMs : meta?.updatedAtMs) ?? 0;
+  const isNew =
+    state === UpdateState.UPDATING || (state === UpdateState.NONE && nowMs < sinceMs + trialMs);
+  if (!isNew) return undefined;
+  return spec?.update?.startTimeoutMs || (spec?.labels[kindLabel] === undefined ? 0 : podStartMs);
+}
 
 /** Creates a task from the service's current spec: PENDING, or NEW if it needs addresses first. */
 export function newTask(
@@ -45,6 +68,7 @@ export function newTask(
     }),
     labels: service.spec?.labels ?? {},
     ports: hostPortsOf(service),
+    listenTimeoutMs: listenTimeoutOf(service, context.nowMs),
     runNotBeforeMs: options.runNotBeforeMs,
     restartCount: options.restartCount,
   });

@@ -140,6 +140,14 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
   if (isOver && stateOf(last) === TaskState.COMPLETE) return done;
   if (isOver) return failed(`${textOf(last)}, and it is not restarted`, members);
   const startMs = Math.max(input.sinceMs, service.dependencyStatus?.endedAtMs ?? 0);
+  // Its next task would take as long to fail in the same way.
+  const deaf = members.findLast(
+    ({ status, specVersion, meta }) =>
+      status?.closedRoutePort !== undefined &&
+      specVersion === service.specVersion &&
+      (meta?.createdAtMs ?? 0) >= input.sinceMs,
+  );
+  if (deaf !== undefined) return { kind: 'failed', message: textOf(deaf), task: deaf };
   const failures = last.restartCount + Number(isEndedByItself(last));
   if (failures >= failuresMax) {
     const failure = newestFailed(members) ?? last;

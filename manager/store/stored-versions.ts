@@ -156,6 +156,10 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'TaskStatus.imageVolumes',
   'StackServiceState.revision',
   'JobRun.isSkipped',
+  'Task.listenTimeoutMs',
+  'TaskStatus.closedRoutePort',
+  'ServiceSpec.automaticUpdate',
+  'UpdateStatus.cause',
 ]);
 
 /** Not checked: copies of specs that were checked when the user set them. */

@@ -15449,6 +15449,7 @@ export interface RoutedService {
   readonly canaryPercent: number;
   readonly gateway?: GatewayTarget | undefined;
   readonly isAutoscaled: boolean;
+  readonly holdMs: number;
 }
 export const RoutedService: MessageCodec<RoutedService> = {
   typeName: 'tessera.v1.RoutedService',
@@ -15460,9 +15461,10 @@ export const RoutedService: MessageCodec<RoutedService> = {
     { name: 'canaryPercent', number: 5, type: 'uint32', shape: 'one' },
     { name: 'gateway', number: 10, type: 'object', shape: 'one', message: (): MessageCodec<never> => GatewayTarget as MessageCodec<never> },
     { name: 'isAutoscaled', number: 240, type: 'bool', shape: 'one' },
+    { name: 'holdMs', number: 390, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { serviceId: '', name: '', routes: [], canaryTaskIds: [], canaryPercent: 0, isAutoscaled: false, ...init };
+    return { serviceId: '', name: '', routes: [], canaryTaskIds: [], canaryPercent: 0, isAutoscaled: false, holdMs: 0, ...init };
   },
   write(m, w) {
     if (m.serviceId !== '') w.uint32(10).string(m.serviceId);
@@ -15472,6 +15474,7 @@ export const RoutedService: MessageCodec<RoutedService> = {
     if (m.canaryPercent !== 0) w.uint32(40).uint32(m.canaryPercent);
     if (m.gateway !== undefined) GatewayTarget.write(m.gateway, w.uint32(82).fork()).ldelim();
     if (m.isAutoscaled !== false) w.uint32(1920).bool(m.isAutoscaled);
+    if (m.holdMs !== 0) w.uint32(3120).uint32(m.holdMs);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15504,6 +15507,9 @@ export const RoutedService: MessageCodec<RoutedService> = {
           break;
         case 240:
           m.isAutoscaled = r.bool();
+          break;
+        case 390:
+          m.holdMs = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24223,6 +24229,7 @@ export interface ServiceSpec {
   readonly routes: readonly Route[];
   readonly autoscale?: AutoscaleSpec | undefined;
   readonly dockerNotes?: DockerNotes | undefined;
+  readonly automaticUpdate?: AutomaticUpdate | undefined;
   readonly mode?:
     | { readonly kind: 'replicated'; readonly replicated: ReplicatedMode }
     | { readonly kind: 'global'; readonly global: GlobalMode }
@@ -24252,6 +24259,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     { name: 'routes', number: 110, type: 'object', shape: 'list', message: (): MessageCodec<never> => Route as MessageCodec<never> },
     { name: 'autoscale', number: 230, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleSpec as MessageCodec<never> },
     { name: 'dockerNotes', number: 280, type: 'object', shape: 'one', message: (): MessageCodec<never> => DockerNotes as MessageCodec<never> },
+    { name: 'automaticUpdate', number: 390, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutomaticUpdate as MessageCodec<never> },
   ],
   create(init) {
     return { name: '', labels: {}, allowFrom: [], startOrder: 0, dependsOn: [], routes: [], ...init };
@@ -24277,6 +24285,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     for (const v of m.routes) Route.write(v, w.uint32(882).fork()).ldelim();
     if (m.autoscale !== undefined) AutoscaleSpec.write(m.autoscale, w.uint32(1842).fork()).ldelim();
     if (m.dockerNotes !== undefined) DockerNotes.write(m.dockerNotes, w.uint32(2242).fork()).ldelim();
+    if (m.automaticUpdate !== undefined) AutomaticUpdate.write(m.automaticUpdate, w.uint32(3122).fork()).ldelim();
     switch (m.mode?.kind) {
       case 'replicated':
         ReplicatedMode.write(m.mode.replicated, w.uint32(34).fork()).ldelim();
@@ -24359,6 +24368,9 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
           break;
         case 280:
           m.dockerNotes = DockerNotes.read(r, r.uint32() + r.pos);
+          break;
+        case 390:
+          m.automaticUpdate = AutomaticUpdate.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24817,6 +24829,58 @@ export const JobSchedule: MessageCodec<JobSchedule> = {
   },
 };
 
+export interface AutomaticUpdate {
+  readonly updateOrder: boolean;
+  readonly rollbackOrder: boolean;
+  readonly failureAction: boolean;
+}
+export const AutomaticUpdate: MessageCodec<AutomaticUpdate> = {
+  typeName: 'tessera.v1.AutomaticUpdate',
+  fields: [
+    { name: 'updateOrder', number: 1, type: 'bool', shape: 'one' },
+    { name: 'rollbackOrder', number: 2, type: 'bool', shape: 'one' },
+    { name: 'failureAction', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { updateOrder: false, rollbackOrder: false, failureAction: false, ...init };
+  },
+  write(m, w) {
+    if (m.updateOrder !== false) w.uint32(8).bool(m.updateOrder);
+    if (m.rollbackOrder !== false) w.uint32(16).bool(m.rollbackOrder);
+    if (m.failureAction !== false) w.uint32(24).bool(m.failureAction);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AutomaticUpdate.write, m);
+  },
+  read(r, end) {
+    const m = AutomaticUpdate.create() as Mutable<AutomaticUpdate>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.updateOrder = r.bool();
+          break;
+        case 2:
+          m.rollbackOrder = r.bool();
+          break;
+        case 3:
+          m.failureAction = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AutomaticUpdate;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AutomaticUpdate.read(r, r.len);
+  },
+};
+
 export interface UpdateConfig {
   readonly parallelism: number;
   readonly delayMs: number;
@@ -24914,6 +24978,7 @@ export interface UpdateStatus {
   readonly resumedAtMs?: number | undefined;
   readonly canary?: CanaryState | undefined;
   readonly canaryCounts?: CanaryCounts | undefined;
+  readonly cause?: string | undefined;
 }
 export const UpdateStatus: MessageCodec<UpdateStatus> = {
   typeName: 'tessera.v1.UpdateStatus',
@@ -24926,6 +24991,7 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
     { name: 'resumedAtMs', number: 6, type: 'uint64', shape: 'one' },
     { name: 'canary', number: 7, type: 'object', shape: 'one', names: CanaryStateNames },
     { name: 'canaryCounts', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => CanaryCounts as MessageCodec<never> },
+    { name: 'cause', number: 390, type: 'string', shape: 'one' },
   ],
   create(init) {
     return { state: 0, startedAtMs: 0, completedAtMs: 0, message: '', specVersion: 0, ...init };
@@ -24939,6 +25005,7 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
     if (m.resumedAtMs !== undefined) w.uint32(48).uint64(safe(m.resumedAtMs, 'resumedAtMs'));
     if (m.canary !== undefined) w.uint32(56).int32(m.canary);
     if (m.canaryCounts !== undefined) CanaryCounts.write(m.canaryCounts, w.uint32(66).fork()).ldelim();
+    if (m.cause !== undefined) w.uint32(3122).string(m.cause);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24974,6 +25041,9 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
           break;
         case 8:
           m.canaryCounts = CanaryCounts.read(r, r.uint32() + r.pos);
+          break;
+        case 390:
+          m.cause = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -27512,6 +27582,7 @@ export interface Task {
   readonly isLost: boolean;
   readonly volumes: readonly TaskVolume[];
   readonly usesNames: boolean;
+  readonly listenTimeoutMs?: number | undefined;
 }
 const sharedTaskSpec = new SharedValues<TaskSpec>();
 export const Task: MessageCodec<Task> = {
@@ -27543,6 +27614,7 @@ export const Task: MessageCodec<Task> = {
     { name: 'isLost', number: 61, type: 'bool', shape: 'one' },
     { name: 'volumes', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskVolume as MessageCodec<never> },
     { name: 'usesNames', number: 330, type: 'bool', shape: 'one' },
+    { name: 'listenTimeoutMs', number: 390, type: 'uint64', shape: 'one' },
   ],
   create(init) {
     return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], usesNames: false, ...init };
@@ -27579,6 +27651,7 @@ export const Task: MessageCodec<Task> = {
     if (m.isLost !== false) w.uint32(488).bool(m.isLost);
     for (const v of m.volumes) TaskVolume.write(v, w.uint32(722).fork()).ldelim();
     if (m.usesNames !== false) w.uint32(2640).bool(m.usesNames);
+    if (m.listenTimeoutMs !== undefined) w.uint32(3120).uint64(safe(m.listenTimeoutMs, 'listenTimeoutMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27669,6 +27742,9 @@ export const Task: MessageCodec<Task> = {
         case 330:
           m.usesNames = r.bool();
           break;
+        case 390:
+          m.listenTimeoutMs = toSafe(r.uint64(), 'listenTimeoutMs');
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -27744,6 +27820,7 @@ export interface TaskStatus {
   readonly runningAtMs: number;
   readonly imageVolumes: readonly string[];
   readonly localRestarts?: LocalRestarts | undefined;
+  readonly closedRoutePort?: number | undefined;
 }
 export const TaskStatus: MessageCodec<TaskStatus> = {
   typeName: 'tessera.v1.TaskStatus',
@@ -27758,6 +27835,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     { name: 'runningAtMs', number: 8, type: 'uint64', shape: 'one' },
     { name: 'imageVolumes', number: 40, type: 'string', shape: 'list' },
     { name: 'localRestarts', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => LocalRestarts as MessageCodec<never> },
+    { name: 'closedRoutePort', number: 390, type: 'uint32', shape: 'one' },
   ],
   create(init) {
     return { state: 0, changedAtMs: 0, message: '', error: '', containers: [], address: '', ports: [], runningAtMs: 0, imageVolumes: [], ...init };
@@ -27773,6 +27851,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     if (m.runningAtMs !== 0) w.uint32(64).uint64(safe(m.runningAtMs, 'runningAtMs'));
     for (const v of m.imageVolumes) w.uint32(322).string(v);
     if (m.localRestarts !== undefined) LocalRestarts.write(m.localRestarts, w.uint32(242).fork()).ldelim();
+    if (m.closedRoutePort !== undefined) w.uint32(3120).uint32(m.closedRoutePort);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27814,6 +27893,9 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
           break;
         case 30:
           m.localRestarts = LocalRestarts.read(r, r.uint32() + r.pos);
+          break;
+        case 390:
+          m.closedRoutePort = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -89,6 +89,7 @@ export function viewOf(known: Known): TaskView {
     preStopMs: undefined,
     hookError: '',
     targets: [],
+    routedPorts: [],
     mayReceiveTraffic: false,
     isolationError: '',
     portCheck: undefined,

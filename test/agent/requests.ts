@@ -117,6 +117,7 @@ class WorkWorld {
     this.tasks.push(
       new TaskRecord(assigned(id), {
         targetsOf: () => [],
+        routedPortsOf: () => [],
         areNetworksSettled: () => true,
         isolationErrorOf: () => '',
         isRouted: () => false,

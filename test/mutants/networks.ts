@@ -102,8 +102,8 @@ export const networkMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'agent/task/port-steps.ts',
-        find: 'return check.closed.length === 0 ?',
-        replace: 'return check.closed.length >= 0 ?',
+        find: 'if (check.closed.length === 0) return',
+        replace: 'if (check.closed.length >= 0) return',
       },
     ],
     suite: portChecks,

@@ -14,23 +14,26 @@ export interface SocketTable {
   readonly text: string;
 }
 
-/** Ignores sockets on the loopback, which are not reachable from outside. */
 export function listeningSockets(tables: readonly SocketTable[]): ListeningSockets {
   const waiting = new Map<string, number>();
   const halfOpen = new Map<string, number>();
+  const loopback = new Map<string, string>();
   for (const { protocol, text } of tables)
     for (const line of text.split('\n').slice(1)) {
       const [, local = '', , state, queues = ''] = line.trim().split(/\s+/);
       const [address = '', port = ''] = local.split(':');
       const key = `${Number.parseInt(port, 16)}/${protocol}`;
       if (protocol === 'tcp' && state === tcpSynReceived) add(halfOpen, key, 1);
-      if (state !== (protocol === 'tcp' ? tcpListen : udpUnconnected) || isLoopback(address))
+      if (state !== (protocol === 'tcp' ? tcpListen : udpUnconnected)) continue;
+      if (isLoopback(address)) {
+        loopback.getOrInsert(key, loopbackText(address));
         continue;
+      }
       const unaccepted = protocol === 'tcp' ? Number.parseInt(queues.split(':')[1] ?? '', 16) : 0;
       add(waiting, key, unaccepted || 0);
     }
   for (const [key, count] of halfOpen) if (waiting.has(key)) add(waiting, key, count);
-  return waiting;
+  return Object.assign(waiting, { loopback });
 }
 
 function add(counts: Map<string, number>, key: string, count: number): void {
@@ -45,3 +48,6 @@ function isLoopback(address: string): boolean {
     (address.startsWith('0000000000000000FFFF0000') && address.endsWith('7F'))
   );
 }
+
+const loopbackText = (address: string): string =>
+  address.endsWith('7F') ? Uint8Array.fromHex(address.slice(-8)).toReversed().join('.') : '[::1]';

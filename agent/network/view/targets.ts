@@ -23,6 +23,12 @@ export function targetsOfTask(view: NetworkView, task: Task): readonly string[] 
   return [...new Set(names)];
 }
 
+/** The ports that proxies connect to, for routes and forward auth. */
+export const routedPortsOfTask = (view: NetworkView, task: Task): readonly number[] =>
+  task.networks.flatMap(
+    ({ networkId }) => view.services.get(serviceKey(networkId, task.serviceId))?.routedPorts ?? [],
+  );
+
 /** Whether the managers have told all hosts to route new connections to the task. */
 export function isRouted(view: NetworkView, task: Task): boolean {
   return task.networks.some(

@@ -40,7 +40,7 @@ test('listening sockets by port, with their pending connections', (t) => {
   );
 });
 
-test('sockets on the loopback are ignored', (t) => {
+test('sockets on the loopback are listed apart', (t) => {
   const tcp = table(line('0100007F:0050', '0A'), line('0B00007F:0051', '0A'));
   const tcp6 = table(
     line('00000000000000000000000001000000:0052', '0A'),
@@ -52,6 +52,12 @@ test('sockets on the loopback are ignored', (t) => {
     { protocol: 'tcp', text: tcp6 },
   ]);
   t.deepEqual([...found.keys()], ['84/tcp']);
+  t.deepEqual(Object.fromEntries(found.loopback ?? []), {
+    '80/tcp': '127.0.0.1',
+    '81/tcp': '127.0.0.11',
+    '82/tcp': '[::1]',
+    '83/tcp': '127.0.0.1',
+  });
 });
 
 test('invalid tables have no sockets', (t) => {
