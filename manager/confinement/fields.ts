@@ -262,7 +262,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     proto.ContainerSpec,
     // The agent drops the labels that it or containerd would interpret.
     `name command args env labels workingDirectory user groups isReadOnly capabilityDrop stopSignal tty
-     hasInit isAttached isSidecar expandsVariables`,
+     hasInit isAttached isSidecar expandsVariables terminationMessagePath`,
     {
       image: (name) => ({ kind: 'image', name }),
       secrets: (files) => files.map((file) => ({ kind: 'secret', file })),
@@ -299,7 +299,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     proto.Mount,
     // Content is copied, and a subpath is opened, without following links.
     `target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared subpath
-     isInMemory`,
+     isInMemory isOpenToAll`,
     {
       source: (_, mount) => mountAccess(mount),
       // Another container could replace the file with a link, which the runtime would follow on the node.
@@ -313,10 +313,10 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.LifecycleHook, 'command user workingDirectory env'),
   fields(
     proto.HealthCheck,
-    'tcpPort isDisabled intervalMs timeoutMs startPeriodMs startIntervalMs retries initialDelayMs successes',
+    'tcpPort isDisabled intervalMs timeoutMs startPeriodMs startIntervalMs retries initialDelayMs successes usesTaskAddress',
   ),
   fields(proto.HealthCommand, 'args isShell'),
-  fields(proto.HttpHealthTest, 'port path isHttps headers'),
+  fields(proto.HttpHealthTest, 'port path isHttps headers followsRedirects'),
   fields(proto.GrpcHealthTest, 'port service'),
 
   fields(

@@ -25490,6 +25490,7 @@ export interface TaskSpec {
   readonly fsGroup?: number | undefined;
   readonly isPidShared: boolean;
   readonly domainName: string;
+  readonly containerRestart?: RestartPolicy | undefined;
 }
 export const TaskSpec: MessageCodec<TaskSpec> = {
   typeName: 'tessera.v1.TaskSpec',
@@ -25508,6 +25509,7 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     { name: 'fsGroup', number: 370, type: 'uint32', shape: 'one' },
     { name: 'isPidShared', number: 371, type: 'bool', shape: 'one' },
     { name: 'domainName', number: 330, type: 'string', shape: 'one' },
+    { name: 'containerRestart', number: 640, type: 'object', shape: 'one', message: (): MessageCodec<never> => RestartPolicy as MessageCodec<never> },
   ],
   create(init) {
     return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, domainName: '', ...init };
@@ -25527,6 +25529,7 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     if (m.fsGroup !== undefined) w.uint32(2960).uint32(m.fsGroup);
     if (m.isPidShared !== false) w.uint32(2968).bool(m.isPidShared);
     if (m.domainName !== '') w.uint32(2642).string(m.domainName);
+    if (m.containerRestart !== undefined) RestartPolicy.write(m.containerRestart, w.uint32(5122).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25581,6 +25584,9 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
         case 330:
           m.domainName = r.string();
           break;
+        case 640:
+          m.containerRestart = RestartPolicy.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25630,6 +25636,7 @@ export interface ContainerSpec {
   readonly expandsVariables: boolean;
   readonly startup?: HealthCheck | undefined;
   readonly resources?: ResourceRequirements | undefined;
+  readonly terminationMessagePath: string;
 }
 export const ContainerSpec: MessageCodec<ContainerSpec> = {
   typeName: 'tessera.v1.ContainerSpec',
@@ -25670,9 +25677,10 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     { name: 'expandsVariables', number: 350, type: 'bool', shape: 'one' },
     { name: 'startup', number: 351, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthCheck as MessageCodec<never> },
     { name: 'resources', number: 352, type: 'object', shape: 'one', message: (): MessageCodec<never> => ResourceRequirements as MessageCodec<never> },
+    { name: 'terminationMessagePath', number: 640, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', image: '', command: [], args: [], env: [], labels: {}, workingDirectory: '', user: '', groups: [], mounts: [], isReadOnly: false, capabilityAdd: [], capabilityDrop: [], stopSignal: '', tty: false, sysctls: {}, hasInit: false, ulimits: [], oomScoreAdj: 0, isPrivileged: false, devices: [], secrets: [], configs: [], isAttached: false, isSidecar: false, postStart: [], preStop: [], expandsVariables: false, ...init };
+    return { name: '', image: '', command: [], args: [], env: [], labels: {}, workingDirectory: '', user: '', groups: [], mounts: [], isReadOnly: false, capabilityAdd: [], capabilityDrop: [], stopSignal: '', tty: false, sysctls: {}, hasInit: false, ulimits: [], oomScoreAdj: 0, isPrivileged: false, devices: [], secrets: [], configs: [], isAttached: false, isSidecar: false, postStart: [], preStop: [], expandsVariables: false, terminationMessagePath: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -25721,6 +25729,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     if (m.expandsVariables !== false) w.uint32(2800).bool(m.expandsVariables);
     if (m.startup !== undefined) HealthCheck.write(m.startup, w.uint32(2810).fork()).ldelim();
     if (m.resources !== undefined) ResourceRequirements.write(m.resources, w.uint32(2818).fork()).ldelim();
+    if (m.terminationMessagePath !== '') w.uint32(5122).string(m.terminationMessagePath);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25840,6 +25849,9 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
           break;
         case 352:
           m.resources = ResourceRequirements.read(r, r.uint32() + r.pos);
+          break;
+        case 640:
+          m.terminationMessagePath = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26047,6 +26059,7 @@ export interface HealthCheck {
   readonly retries?: number | undefined;
   readonly initialDelayMs?: number | undefined;
   readonly successes?: number | undefined;
+  readonly usesTaskAddress: boolean;
   readonly test?:
     | { readonly kind: 'command'; readonly command: HealthCommand }
     | { readonly kind: 'http'; readonly http: HttpHealthTest }
@@ -26070,9 +26083,10 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
     { name: 'retries', number: 14, type: 'uint32', shape: 'one' },
     { name: 'initialDelayMs', number: 350, type: 'uint64', shape: 'one' },
     { name: 'successes', number: 351, type: 'uint32', shape: 'one' },
+    { name: 'usesTaskAddress', number: 640, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { ...init };
+    return { usesTaskAddress: false, ...init };
   },
   write(m, w) {
     if (m.intervalMs !== undefined) w.uint32(80).uint64(safe(m.intervalMs, 'intervalMs'));
@@ -26082,6 +26096,7 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
     if (m.retries !== undefined) w.uint32(112).uint32(m.retries);
     if (m.initialDelayMs !== undefined) w.uint32(2800).uint64(safe(m.initialDelayMs, 'initialDelayMs'));
     if (m.successes !== undefined) w.uint32(2808).uint32(m.successes);
+    if (m.usesTaskAddress !== false) w.uint32(5120).bool(m.usesTaskAddress);
     switch (m.test?.kind) {
       case 'command':
         HealthCommand.write(m.test.command, w.uint32(10).fork()).ldelim();
@@ -26147,6 +26162,9 @@ export const HealthCheck: MessageCodec<HealthCheck> = {
         case 351:
           m.successes = r.uint32();
           break;
+        case 640:
+          m.usesTaskAddress = r.bool();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -26210,6 +26228,7 @@ export interface HttpHealthTest {
   readonly path: string;
   readonly isHttps: boolean;
   readonly headers: readonly string[];
+  readonly followsRedirects: boolean;
 }
 export const HttpHealthTest: MessageCodec<HttpHealthTest> = {
   typeName: 'tessera.v1.HttpHealthTest',
@@ -26218,15 +26237,17 @@ export const HttpHealthTest: MessageCodec<HttpHealthTest> = {
     { name: 'path', number: 2, type: 'string', shape: 'one' },
     { name: 'isHttps', number: 3, type: 'bool', shape: 'one' },
     { name: 'headers', number: 4, type: 'string', shape: 'list' },
+    { name: 'followsRedirects', number: 640, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { port: 0, path: '', isHttps: false, headers: [], ...init };
+    return { port: 0, path: '', isHttps: false, headers: [], followsRedirects: false, ...init };
   },
   write(m, w) {
     if (m.port !== 0) w.uint32(8).uint32(m.port);
     if (m.path !== '') w.uint32(18).string(m.path);
     if (m.isHttps !== false) w.uint32(24).bool(m.isHttps);
     for (const v of m.headers) w.uint32(34).string(v);
+    if (m.followsRedirects !== false) w.uint32(5120).bool(m.followsRedirects);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26250,6 +26271,9 @@ export const HttpHealthTest: MessageCodec<HttpHealthTest> = {
           break;
         case 4:
           m.headers.push(r.string());
+          break;
+        case 640:
+          m.followsRedirects = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26641,6 +26665,7 @@ export interface Mount {
   readonly isShared: boolean;
   readonly subpath: string;
   readonly isInMemory: boolean;
+  readonly isOpenToAll: boolean;
 }
 export const Mount: MessageCodec<Mount> = {
   typeName: 'tessera.v1.Mount',
@@ -26658,9 +26683,10 @@ export const Mount: MessageCodec<Mount> = {
     { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
     { name: 'subpath', number: 370, type: 'string', shape: 'one' },
     { name: 'isInMemory', number: 371, type: 'bool', shape: 'one' },
+    { name: 'isOpenToAll', number: 640, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, subpath: '', isInMemory: false, ...init };
+    return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, subpath: '', isInMemory: false, isOpenToAll: false, ...init };
   },
   write(m, w) {
     if (m.kind !== 0) w.uint32(8).int32(m.kind);
@@ -26676,6 +26702,7 @@ export const Mount: MessageCodec<Mount> = {
     if (m.isShared !== false) w.uint32(320).bool(m.isShared);
     if (m.subpath !== '') w.uint32(2962).string(m.subpath);
     if (m.isInMemory !== false) w.uint32(2968).bool(m.isInMemory);
+    if (m.isOpenToAll !== false) w.uint32(5120).bool(m.isOpenToAll);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26726,6 +26753,9 @@ export const Mount: MessageCodec<Mount> = {
           break;
         case 371:
           m.isInMemory = r.bool();
+          break;
+        case 640:
+          m.isOpenToAll = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -27916,6 +27946,7 @@ export interface LocalRestarts {
   readonly endedAtMs: readonly number[];
   readonly streak: number;
   readonly isStarting: boolean;
+  readonly ranMs?: number | undefined;
 }
 export const LocalRestarts: MessageCodec<LocalRestarts> = {
   typeName: 'tessera.v1.LocalRestarts',
@@ -27926,6 +27957,7 @@ export const LocalRestarts: MessageCodec<LocalRestarts> = {
     { name: 'endedAtMs', number: 4, type: 'uint64', shape: 'list' },
     { name: 'streak', number: 5, type: 'uint32', shape: 'one' },
     { name: 'isStarting', number: 6, type: 'bool', shape: 'one' },
+    { name: 'ranMs', number: 640, type: 'uint64', shape: 'one' },
   ],
   create(init) {
     return { count: 0, firstReason: '', lastReason: '', endedAtMs: [], streak: 0, isStarting: false, ...init };
@@ -27941,6 +27973,7 @@ export const LocalRestarts: MessageCodec<LocalRestarts> = {
     }
     if (m.streak !== 0) w.uint32(40).uint32(m.streak);
     if (m.isStarting !== false) w.uint32(48).bool(m.isStarting);
+    if (m.ranMs !== undefined) w.uint32(5120).uint64(safe(m.ranMs, 'ranMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27974,6 +28007,9 @@ export const LocalRestarts: MessageCodec<LocalRestarts> = {
         case 6:
           m.isStarting = r.bool();
           break;
+        case 640:
+          m.ranMs = toSafe(r.uint64(), 'ranMs');
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -27994,6 +28030,7 @@ export interface ContainerStatus {
   readonly isOutOfMemory: boolean;
   readonly health?: HealthStatus | undefined;
   readonly readiness?: HealthStatus | undefined;
+  readonly restarts?: ContainerRestarts | undefined;
 }
 export const ContainerStatus: MessageCodec<ContainerStatus> = {
   typeName: 'tessera.v1.ContainerStatus',
@@ -28005,6 +28042,7 @@ export const ContainerStatus: MessageCodec<ContainerStatus> = {
     { name: 'isOutOfMemory', number: 5, type: 'bool', shape: 'one' },
     { name: 'health', number: 10, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthStatus as MessageCodec<never> },
     { name: 'readiness', number: 11, type: 'object', shape: 'one', message: (): MessageCodec<never> => HealthStatus as MessageCodec<never> },
+    { name: 'restarts', number: 640, type: 'object', shape: 'one', message: (): MessageCodec<never> => ContainerRestarts as MessageCodec<never> },
   ],
   create(init) {
     return { name: '', containerId: '', pid: 0, isOutOfMemory: false, ...init };
@@ -28017,6 +28055,7 @@ export const ContainerStatus: MessageCodec<ContainerStatus> = {
     if (m.isOutOfMemory !== false) w.uint32(40).bool(m.isOutOfMemory);
     if (m.health !== undefined) HealthStatus.write(m.health, w.uint32(82).fork()).ldelim();
     if (m.readiness !== undefined) HealthStatus.write(m.readiness, w.uint32(90).fork()).ldelim();
+    if (m.restarts !== undefined) ContainerRestarts.write(m.restarts, w.uint32(5122).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -28050,6 +28089,9 @@ export const ContainerStatus: MessageCodec<ContainerStatus> = {
         case 11:
           m.readiness = HealthStatus.read(r, r.uint32() + r.pos);
           break;
+        case 640:
+          m.restarts = ContainerRestarts.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -28059,6 +28101,58 @@ export const ContainerStatus: MessageCodec<ContainerStatus> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ContainerStatus.read(r, r.len);
+  },
+};
+
+export interface ContainerRestarts {
+  readonly count: number;
+  readonly streak: number;
+  readonly isPending: boolean;
+}
+export const ContainerRestarts: MessageCodec<ContainerRestarts> = {
+  typeName: 'tessera.v1.ContainerRestarts',
+  fields: [
+    { name: 'count', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'streak', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'isPending', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { count: 0, streak: 0, isPending: false, ...init };
+  },
+  write(m, w) {
+    if (m.count !== 0) w.uint32(8).uint32(m.count);
+    if (m.streak !== 0) w.uint32(16).uint32(m.streak);
+    if (m.isPending !== false) w.uint32(24).bool(m.isPending);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ContainerRestarts.write, m);
+  },
+  read(r, end) {
+    const m = ContainerRestarts.create() as Mutable<ContainerRestarts>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.count = r.uint32();
+          break;
+        case 2:
+          m.streak = r.uint32();
+          break;
+        case 3:
+          m.isPending = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ContainerRestarts;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ContainerRestarts.read(r, r.len);
   },
 };
 

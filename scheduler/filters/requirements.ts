@@ -76,6 +76,7 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
+  if (hasPodOptions(spec)) return 6;
   if (hasVersion5Mounts(spec) || hasNewProcessOptions(spec)) return 5;
   if (dockerSocketsOf(spec).length > 0) return 5;
   if (hasContentMounts(spec)) return 3;
@@ -83,6 +84,19 @@ function agentVersionFor({ spec }: Task): number {
     spec.isAtMostOne || [...spec.containers, ...spec.initContainers].some(needsVersion1);
   return isNew ? 1 : 0;
 }
+
+const hasPodOptions = ({ containerRestart, containers, initContainers }: TaskSpec): boolean =>
+  containerRestart !== undefined ||
+  [...containers, ...initContainers].some(
+    ({ terminationMessagePath, mounts, health, readiness, startup }) =>
+      terminationMessagePath !== '' ||
+      mounts.some(({ isOpenToAll }) => isOpenToAll) ||
+      [health, readiness, startup].some(
+        (check) =>
+          check?.usesTaskAddress === true ||
+          (check?.test?.kind === 'http' && check.test.http.followsRedirects),
+      ),
+  );
 
 const hasVersion5Mounts = (spec: TaskSpec): boolean =>
   spec.fsGroup !== undefined ||

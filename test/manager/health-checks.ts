@@ -28,7 +28,7 @@ import { taskOf } from '#test/_support/placement';
 const { STARTING, RUNNING, FAILED } = TaskState;
 const http = (path: string, port = 80, headers: readonly string[] = []): HealthCheck['test'] => ({
   kind: 'http',
-  http: { port, path, isHttps: false, headers },
+  http: { port, path, isHttps: false, headers, followsRedirects: false },
 });
 const command = (...args: readonly string[]): HealthCheck['test'] => ({
   kind: 'command',

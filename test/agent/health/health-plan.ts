@@ -29,7 +29,8 @@ test("the service's test replaces the image's", (t) => {
     kind: 'command',
     args: ['/bin/bash', '-ec', 'true'],
   });
-  const request = { port: 80, path: '/', isHttps: true, headers: ['Host: a'] };
+  const headers = ['Host: a'];
+  const request = { port: 80, path: '/', isHttps: true, headers, followsRedirects: false };
   const http = HealthCheck.create({ test: { kind: 'http', http: request } });
   t.deepEqual(testOf(http, image), { kind: 'http', ...request });
 });

@@ -70,6 +70,7 @@ function stackSpec(stack: string, port: number, round: number): StackSpec {
     readiness: check({
       kind: 'http',
       http: {
+        followsRedirects: false,
         port: 80,
         path: `/${value('path')}`,
         isHttps: false,
