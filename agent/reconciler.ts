@@ -14,6 +14,7 @@ import { ImageResolver } from './images/image-resolver.ts';
 import { ConcurrencyLimiter } from './concurrency-limiter.ts';
 import { healthChecksMax } from './health/health-monitor.ts';
 import type { OpenNetworkProbe } from './health/probes.ts';
+import { serviceLinksOf } from './network/view/names.ts';
 import { gatewaysOfTask } from './network/view/gateways.ts';
 import {
   isolationError,
@@ -352,6 +353,7 @@ export class Reconciler {
       },
       statusChanged: (taskId, status) => this.#statusChanged(taskId, status),
       gatewaysOf: (task) => gatewaysOfTask(this.#options.networkView, task),
+      serviceLinksOf: (task) => serviceLinksOf(this.#options.networkView, task),
       lease: this.lease,
       isRouted: (task) => isRouted(this.#options.networkView, task),
       targetsOf: (task) => targetsOfTask(this.#options.networkView, task),

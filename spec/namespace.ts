@@ -17,6 +17,26 @@ export const typeLabel = 'io.kubernetes.type';
 /** On the secret that holds the objects which `tsctl apply -f` has put into a stack. */
 export const appliedLabel = 'tessera.io/applied-manifests';
 
+/** The labels that differ between the pods of a StatefulSet or an indexed Job. */
+export const indexLabels = {
+  podName: 'statefulset.kubernetes.io/pod-name',
+  podIndex: 'apps.kubernetes.io/pod-index',
+  jobIndex: 'batch.kubernetes.io/job-completion-index',
+} as const;
+
+type Labels = Readonly<Record<string, string>>;
+
+/** The labels of the pod in a slot, given those of its service. */
+export function labelsOfSlot(labels: Labels, slot: number): Labels {
+  const index = String(slot - 1);
+  const { podName, podIndex, jobIndex } = indexLabels;
+  if (slot === 0) return labels;
+  if (labels[kindLabel] === 'StatefulSet')
+    return { ...labels, [podName]: `${labels[nameLabel]}-${index}`, [podIndex]: index };
+  const isJob = labels[kindLabel] === 'Job' || labels[kindLabel] === 'CronJob';
+  return isJob ? { ...labels, [jobIndex]: index } : labels;
+}
+
 /** On jobs that are hooks of a chart: their events. */
 export const hookLabel = 'helm.sh/hook';
 

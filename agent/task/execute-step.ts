@@ -362,7 +362,7 @@ async function create(
   if (image === undefined || files === undefined || network === undefined)
     throw new ClusterError('INTERNAL', `task ${task.id} is not prepared`);
   const resolved = containersOf(task).find(({ name }) => name === container.name) ?? container;
-  const spec = await withPayloadVariables(host, record, resolved.spec);
+  const spec = await withPayloadVariables(host, record, resolved.spec, host.serviceLinksOf(task));
   record.held ??= host.takeResources(task);
   const plan = containerPlan({
     task,

@@ -38,13 +38,14 @@ export async function payloadFilesOf(host: Host, view: View): Promise<readonly P
   return files;
 }
 
-/** The spec with the data of its secrets and configs in the environment. Fails as above. */
+/** The spec with the data of its secrets and configs in the environment, and the `links` that it does not define. Fails as above. */
 export async function withPayloadVariables(
   host: Host,
   view: View,
   spec: ContainerSpec,
+  links: ReadonlyMap<string, string>,
 ): Promise<ContainerSpec> {
-  const values = new Map<string, string>();
+  const values = new Map(links);
   for (const used of payloadVariablesOf(spec))
     values.set(used.reference.env, variableValue(used, await dataOf(host, view, spec, used)));
   return withVariables(spec, values);

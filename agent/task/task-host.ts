@@ -48,6 +48,8 @@ export interface TaskHost extends HealthHost {
   busyMountOf(task: Task): string;
   /** Addresses of this host's DNS server for the task; empty for tasks on the node's own bridge. */
   gatewaysOf(task: Task): readonly string[];
+  /** Variables such as NAME_SERVICE_HOST, if the task asks for them. */
+  serviceLinksOf(task: Task): ReadonlyMap<string, string>;
   usesVolume(volumeId: string): boolean;
   /** The task's ports that traffic is routed to, e.g. `80/tcp`. */
   targetsOf(task: Task): readonly string[];

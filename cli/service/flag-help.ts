@@ -294,7 +294,7 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'give the service another name on its networks',
     add: 'add or update a name of the service',
     details:
-      ': NAME, name=NAME,target=HOST, or name=NAME,type=headless[-all] with the optional field task-prefix=PREFIX',
+      ': NAME, name=NAME,target=HOST, or name=NAME,type=own-vip|headless|headless-all with the optional fields task-prefix=PREFIX, slot=N and port=PORT:TARGET',
     remove: 'remove a name of the service',
   },
   '--allow-from <service>': {

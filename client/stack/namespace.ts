@@ -9,7 +9,8 @@ import type { Connection } from '../connection.ts';
 import { listFiles, listVolumes } from '../lists.ts';
 import { unlessMissing } from './deployed-stack.ts';
 
-const namespacesVersion = 5;
+/** Older managers would store network policies without enforcing them. */
+const namespacesVersion = 6;
 const callsMax = 8;
 
 export interface StackPlace {

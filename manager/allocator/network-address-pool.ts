@@ -4,7 +4,7 @@ import type { Network } from '#proto';
 import { AddressPool } from './address-pool.ts';
 import type { Keeper } from './address-pool.ts';
 
-/** The owner of an address: "task/ID", "service/ID" or "node/ID". */
+/** The owner of an address: "task/ID", "service/ID", "service/ID/NAME" for a DNS name, or "node/ID". */
 export type Owner = `task/${string}` | `service/${string}` | `node/${string}`;
 
 export interface AddressRequest {
@@ -97,8 +97,7 @@ export class NetworkAddressPool {
   }
 
   /** Assigns a virtual address, leaving those held back for nodes. */
-  takeForService(serviceId: string, nodeCount: number): AddressResult {
-    const owner: Owner = `service/${serviceId}`;
+  takeForService(owner: Owner, nodeCount: number): AddressResult {
     const kept = this.#keptForNodes(nodeCount);
     if (!this.#held.has(owner) && this.#v4.freeCount <= kept) return this.#exhausted(kept);
     return this.take(owner);

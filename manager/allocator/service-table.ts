@@ -1,5 +1,5 @@
-import { ServiceEndpoint } from '#proto';
-import type { NetworkAddress, PortConfig, Service } from '#proto';
+import { DnsNameKind, ServiceEndpoint } from '#proto';
+import type { NameAddress, NetworkAddress, PortConfig, Service } from '#proto';
 import { publishedPortsOf } from '../store/network-keys.ts';
 import {
   attachmentsOf,
@@ -68,7 +68,7 @@ export class ServiceTable {
       this.#networks.record(networkId).waiters.remove(owner);
       return this.#networks.release(networkId, owner);
     });
-    return [...retry, ...released];
+    return [...retry, ...released, ...this.#releaseNames(old, [])];
   }
 
   /** Reserves fixed addresses on a network once its subnets are known. */
@@ -106,26 +106,29 @@ export class ServiceTable {
    */
   endpointOf(service: Service): ServiceEndpoint | undefined {
     const owner: Owner = `service/${service.id}`;
-    const addresses: NetworkAddress[] = [];
     let error = '';
-    for (const networkId of this.#wantedNetworks(service)) {
+    const take = (networkId: string, holder: Owner): readonly NetworkAddress[] => {
       const record = this.#networks.record(networkId);
       const { pool } = record;
-      const taken = pool?.takeForService(service.id, this.#networks.nodeCountOf(pool));
-      if (taken?.kind === 'taken') {
-        addresses.push({ networkId, ...taken.addresses });
-        continue;
-      }
+      const taken = pool?.takeForService(holder, this.#networks.nodeCountOf(pool));
+      if (taken?.kind === 'taken') return [{ networkId, ...taken.addresses }];
       record.waiters.add(owner, '');
       this.#networks.dirtyErrors.add(networkId);
       error ||=
         taken?.kind === 'exhausted' ? taken.text : this.#networks.unavailableReason(networkId);
-    }
+      return [];
+    };
+    const addresses = this.#wantedNetworks(service).flatMap((networkId) => take(networkId, owner));
+    const nameAddresses = wantedNames(service).flatMap(({ networkId, name }) =>
+      take(networkId, `${owner}/${name}`).map((one) => ({ name, ...one })),
+    );
     const chosen = choosePorts(service, this.#ports);
     error ||= chosen.error;
-    if (addresses.length + chosen.ports.length === 0 && error === '') return undefined;
+    if (addresses.length + nameAddresses.length + chosen.ports.length === 0 && error === '')
+      return undefined;
     const endpoint = ServiceEndpoint.create({
       virtualAddresses: addresses,
+      nameAddresses,
       ports: chosen.ports,
       error,
     });
@@ -170,8 +173,34 @@ export class ServiceTable {
     }
     for (const { networkId, address, addressV6 } of present)
       this.#networks.pool(networkId)?.occupy(owner, { address, addressV6 });
+    const named = service.endpoint?.nameAddresses ?? [];
+    retry.push(...this.#releaseNames(old, named));
+    for (const { networkId, name, address, addressV6 } of named)
+      this.#networks.pool(networkId)?.occupy(`${owner}/${name}`, { address, addressV6 });
     return retry;
   }
+
+  /** Also of names whose address was taken but not stored. */
+  #releaseNames(old: Service | undefined, kept: readonly NameOnNetwork[]): readonly Owner[] {
+    if (old === undefined) return [];
+    return [...wantedNames(old), ...(old.endpoint?.nameAddresses ?? [])].flatMap(
+      ({ networkId, name }) =>
+        kept.some((one) => one.networkId === networkId && one.name === name)
+          ? []
+          : this.#networks.release(networkId, `service/${old.id}/${name}`),
+    );
+  }
+}
+
+type NameOnNetwork = Pick<NameAddress, 'networkId' | 'name'>;
+
+/** The DNS names that need a virtual address of their own. */
+function wantedNames({ spec }: Service): readonly NameOnNetwork[] {
+  const networkId = attachmentsOf(spec?.task)[0]?.network;
+  if (networkId === undefined) return [];
+  return (spec?.endpoint?.dnsNames ?? []).flatMap(({ kind, name }) =>
+    kind === DnsNameKind.OWN_VIP ? { networkId, name } : [],
+  );
 }
 
 /** Has no assignments and needs none. */

@@ -11,8 +11,13 @@ import type {
   Task,
 } from '#proto';
 import { isWanted, stateOf, statusWith } from '../tasks/task-state.ts';
-import { usesNames } from '../tasks/network-names.ts';
-import { addressKey, portKey, publishedPortsOf } from '../store/network-keys.ts';
+import { usesNames, usesSelectors } from '../tasks/network-names.ts';
+import {
+  addressKey,
+  portKey,
+  publishedPortsOf,
+  virtualAddressesOf,
+} from '../store/network-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import type { Decision, Grant } from './decision.ts';
 import { isAbandoned } from './abandoned-tasks.ts';
@@ -137,7 +142,7 @@ class AddressCheck {
 }
 
 function isVirtual(service: Service, networkId: string, address: string): boolean {
-  return (service.endpoint?.virtualAddresses ?? []).some(
+  return virtualAddressesOf(service.endpoint).some(
     (one) => one.networkId === networkId && (one.address === address || one.addressV6 === address),
   );
 }
@@ -181,7 +186,7 @@ function writeEndpoint(
   const service = tx.get('service', serviceId);
   if (service === undefined) return;
   const check = new AddressCheck(tx);
-  for (const { networkId, address, addressV6 } of endpoint?.virtualAddresses ?? []) {
+  for (const { networkId, address, addressV6 } of virtualAddressesOf(endpoint)) {
     if (isVirtual(service, networkId, address)) continue;
     if (tx.get('network', networkId)?.allocation === undefined) return;
     if (!check.isFree(networkId, address, '', serviceId)) return;
@@ -220,7 +225,13 @@ function granted(
     message: 'waiting for a node',
     error: '',
   });
-  return { ...task, networks: [...networks], usesNames: usesNames(tx, networks), status };
+  return {
+    ...task,
+    networks: [...networks],
+    usesNames: usesNames(tx, networks),
+    usesSelectors: usesSelectors(tx, networks),
+    status,
+  };
 }
 
 function writeGrants(tx: WriteTransaction, grants: readonly Grant[], nowMs: Ms): void {

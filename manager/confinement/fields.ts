@@ -226,7 +226,15 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.EndpointSpec, 'mode sessionAffinitySeconds'),
   fields(proto.MappedPort, 'name protocol port targetPort'),
   // The target is resolved with the rights of the task that asks.
-  fields(proto.DnsName, 'kind taskPrefix target', { name: (name) => ({ kind: 'dnsName', name }) }),
+  fields(proto.DnsName, 'kind taskPrefix target slot', {
+    name: (name) => ({ kind: 'dnsName', name }),
+  }),
+  // A policy only takes connections away from its own service.
+  fields(proto.NetworkPolicy, 'name'),
+  fields(proto.PolicyRules, ''),
+  fields(proto.PolicyRule, ''),
+  fields(proto.PolicyPeer, 'cidr except'),
+  fields(proto.PolicyPort, 'protocol port endPort'),
   fields(
     proto.PortConfig,
     'name targetPort',
@@ -235,10 +243,14 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   ),
 
   // The host name and the host entries are written to the task's own files.
-  fields(proto.TaskSpec, 'forceUpdate domainName hostname hosts isAtMostOne fsGroup isPidShared', {
-    networks: (networks) => networks.length === 0 && defaultBridge,
-    placement: (placement) => ({ kind: 'placement', placement }),
-  }),
+  fields(
+    proto.TaskSpec,
+    'forceUpdate hasServiceLinks domainName hostname hosts isAtMostOne fsGroup isPidShared',
+    {
+      networks: (networks) => networks.length === 0 && defaultBridge,
+      placement: (placement) => ({ kind: 'placement', placement }),
+    },
+  ),
   fields(
     proto.NetworkAttachmentConfig,
     'isIsolated',

@@ -14,7 +14,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { isRunning, stateOf } from '../tasks/task-state.ts';
 import { routedPortsOf } from '../ingress/routes.ts';
 import { authServerOf } from '../store/route-keys.ts';
-import { isGuestOn } from '../tasks/network-names.ts';
+import { isGuestOn, policyLabelsOf } from '../tasks/network-names.ts';
 import { isOnIngress, isRouteTarget } from '../tasks/network-needs.ts';
 
 /** The network without fields that agents do not need or get in other messages. */
@@ -174,6 +174,10 @@ export function serviceOn(
     portMap,
     dnsNames: isGuest || attachment === undefined ? [] : dnsNames,
     isGuest,
+    nameAddresses:
+      service.endpoint?.nameAddresses.filter((one) => one.networkId === networkId) ?? [],
+    networkPolicies: service.spec?.networkPolicies ?? [],
+    labels: policyLabelsOf(tx, service.spec),
   });
 }
 

@@ -9,6 +9,8 @@ import {
   networksOfTask,
   portKey,
   publishedPortsOf,
+  selectingNetworksOfService,
+  virtualAddressesOf,
 } from '../store/network-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { findNetwork, findService } from '../objects/refs.ts';
@@ -38,6 +40,12 @@ export function resolveNetworks(tx: ReadTransaction, spec: ServiceSpec): Service
     throw invalid(
       'spec.task.networks',
       '--network isolated needs a network with a namespace: omit it, or create the network with --isolated',
+    );
+  const isInNamespace = networks.some((one) => tx.get('network', one.network)?.spec?.namespace);
+  if (spec.networkPolicies.length > 0 && !isInNamespace)
+    throw invalid(
+      'spec.task.networks',
+      'a service with network policies needs a network with a namespace: keep that network, or remove the policies from its manifests',
     );
   const allowFrom = spec.allowFrom.flatMap((ref) => {
     // A service's own tasks are always allowed.
@@ -73,27 +81,39 @@ export function requireNoServiceConflict(tx: ReadTransaction, id: string, spec: 
   for (const port of spec.endpoint?.ports ?? [])
     if (port.publishedPort !== 0) requirePortFree(tx, id, port);
   requireRoutes(tx, id, spec);
-  requireNewNodes(tx.unscoped ?? tx, id, spec);
+  for (const feature of features) requireNewNodes(tx.unscoped ?? tx, id, spec, feature);
 }
 
-/** The version of agents that know port maps and DNS names. */
-const namesVersion = 5;
+/** What needs agents of a version on all networks of a service. */
+const features = [
+  { version: 5, networksOf: namedNetworksOfService, what: '--port-map and --dns-name' },
+  {
+    version: 6,
+    networksOf: selectingNetworksOfService,
+    what: 'network policies, and DNS names with a slot or their own virtual IP,',
+  },
+] as const;
 
 /** The node of a client resolves and translates. The scheduler keeps later tasks off older nodes. */
-function requireNewNodes(tx: ReadTransaction, id: string, spec: ServiceSpec): void {
+function requireNewNodes(
+  tx: ReadTransaction,
+  id: string,
+  spec: ServiceSpec,
+  { version, networksOf, what }: (typeof features)[number],
+): void {
   const before = tx.get('service', id);
-  const known = before === undefined ? [] : namedNetworksOfService(before);
-  const added = namedNetworksOfService({ spec }).filter((one) => !known.includes(one));
+  const known = before === undefined ? [] : networksOf(before);
+  const added = networksOf({ spec }).filter((one) => !known.includes(one));
   for (const node of added.length === 0 ? [] : tx.list('node')) {
     const { storeVersion = 0, hostname = node.id } = node.description ?? {};
-    if (storeVersion >= namesVersion || node.status?.state === NodeState.DOWN) continue;
+    if (storeVersion >= version || node.status?.state === NodeState.DOWN) continue;
     const shared = [...tx.tasksOfNode(node.id)]
       .flatMap(networksOfTask)
       .find((one) => added.includes(one));
     if (shared === undefined) continue;
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `--port-map and --dns-name would not work for the tasks of network ${tx.get('network', shared)?.spec?.name ?? shared} on node ${hostname}: update its tesserad, or drain it`,
+      `${what} would not work for the tasks of network ${tx.get('network', shared)?.spec?.name ?? shared} on node ${hostname}: update its tesserad, or drain it`,
       { details: { field: 'spec.endpoint' } },
     );
   }
@@ -137,11 +157,10 @@ function ownerOf(
     return 'the gateway';
   const key = addressKey(network.id, address);
   for (const service of tx.byIndex('service', 'address', key)) {
-    const isVirtual = service.endpoint?.virtualAddresses.some(
+    const isVirtual = virtualAddressesOf(service.endpoint).some(
       (one) => one.address === address || one.addressV6 === address,
     );
-    if (service.id !== serviceId || isVirtual === true)
-      return `service ${service.spec?.name ?? service.id}`;
+    if (service.id !== serviceId || isVirtual) return `service ${service.spec?.name ?? service.id}`;
   }
   for (const task of tx.byIndex('task', 'address', key))
     if (task.serviceId !== serviceId)

@@ -1,6 +1,7 @@
 /** Index keys of services and tasks by their networks, addresses and ports. */
 import { TaskState } from '#proto';
-import type { PortConfig, Protocol, Service, Task } from '#proto';
+import { DnsNameKind } from '#proto';
+import type { NetworkAddress, ServiceEndpoint, PortConfig, Protocol, Service, Task } from '#proto';
 
 const none: readonly string[] = [];
 
@@ -44,6 +45,22 @@ export function networksOfService(service: Service): readonly string[] {
   return [...new Set(ids)];
 }
 
+/** Those of the service on its networks, and those of single DNS names. */
+export const virtualAddressesOf = (
+  endpoint: ServiceEndpoint | undefined,
+): readonly NetworkAddress[] => [
+  ...(endpoint?.virtualAddresses ?? []),
+  ...(endpoint?.nameAddresses ?? []),
+];
+
+/** Its networks, if it has a network policy, or a DNS name with a slot or its own virtual IP. */
+export function selectingNetworksOfService({ spec }: Pick<Service, 'spec'>): readonly string[] {
+  const { dnsNames = [] } = spec?.endpoint ?? {};
+  const hasName = dnsNames.some(({ kind, slot }) => kind === DnsNameKind.OWN_VIP || slot > 0);
+  if (!hasName && (spec?.networkPolicies.length ?? 0) === 0) return none;
+  return (spec?.task?.networks ?? []).map(({ network }) => network);
+}
+
 /** Its networks, if it has a port map or DNS names. */
 export function namedNetworksOfService({ spec }: Pick<Service, 'spec'>): readonly string[] {
   const { portMap = [], dnsNames = [] } = spec?.endpoint ?? {};
@@ -54,7 +71,7 @@ export function namedNetworksOfService({ spec }: Pick<Service, 'spec'>): readonl
 /** `addressKey` of its virtual addresses and of the fixed addresses reserved for its tasks. */
 export function addressesOfService(service: Service): readonly string[] {
   const requested = service.spec?.task?.networks ?? [];
-  const given = service.endpoint?.virtualAddresses ?? [];
+  const given = virtualAddressesOf(service.endpoint);
   if (requested.length + given.length === 0) return none;
   return [
     ...requested.flatMap(({ network, addresses }) =>

@@ -31,6 +31,7 @@ import {
   addressesOfService,
   addressesOfTask,
   namedNetworksOfService,
+  selectingNetworksOfService,
   networksOfService,
   networksOfTask,
   publishedPortsOfService,
@@ -80,6 +81,7 @@ export const tables = {
     indexes: {
       network: networksOfService,
       namedNetwork: namedNetworksOfService,
+      selectingNetwork: selectingNetworksOfService,
       address: addressesOfService,
       publishedPort: publishedPortsOfService,
       file: filesOfService,

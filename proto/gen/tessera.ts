@@ -506,6 +506,7 @@ export const DnsNameKind = {
   HEADLESS: 1,
   HEADLESS_ALL: 2,
   EXTERNAL: 3,
+  OWN_VIP: 4,
 } as const;
 export type DnsNameKind = (typeof DnsNameKind)[keyof typeof DnsNameKind];
 export const DnsNameKindNames: Readonly<Record<number, string>> = {
@@ -513,6 +514,7 @@ export const DnsNameKindNames: Readonly<Record<number, string>> = {
   1: 'HEADLESS',
   2: 'HEADLESS_ALL',
   3: 'EXTERNAL',
+  4: 'OWN_VIP',
 };
 
 
@@ -15904,6 +15906,9 @@ export interface NetworkService {
   readonly portMap: readonly MappedPort[];
   readonly dnsNames: readonly DnsName[];
   readonly isGuest: boolean;
+  readonly nameAddresses: readonly NameAddress[];
+  readonly networkPolicies: readonly NetworkPolicy[];
+  readonly labels: Readonly<Record<string, string>>;
 }
 export const NetworkService: MessageCodec<NetworkService> = {
   typeName: 'tessera.v1.NetworkService',
@@ -15923,9 +15928,12 @@ export const NetworkService: MessageCodec<NetworkService> = {
     { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
     { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
     { name: 'isGuest', number: 332, type: 'bool', shape: 'one' },
+    { name: 'nameAddresses', number: 640, type: 'object', shape: 'list', message: (): MessageCodec<never> => NameAddress as MessageCodec<never> },
+    { name: 'networkPolicies', number: 641, type: 'object', shape: 'list', message: (): MessageCodec<never> => NetworkPolicy as MessageCodec<never> },
+    { name: 'labels', number: 642, type: 'string', shape: 'map' },
   ],
   create(init) {
-    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], isIsolated: false, portMap: [], dnsNames: [], isGuest: false, ...init };
+    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], isIsolated: false, portMap: [], dnsNames: [], isGuest: false, nameAddresses: [], networkPolicies: [], labels: {}, ...init };
   },
   write(m, w) {
     if (m.networkId !== '') w.uint32(10).string(m.networkId);
@@ -15947,6 +15955,14 @@ export const NetworkService: MessageCodec<NetworkService> = {
     for (const v of m.portMap) MappedPort.write(v, w.uint32(2642).fork()).ldelim();
     for (const v of m.dnsNames) DnsName.write(v, w.uint32(2650).fork()).ldelim();
     if (m.isGuest !== false) w.uint32(2656).bool(m.isGuest);
+    for (const v of m.nameAddresses) NameAddress.write(v, w.uint32(5122).fork()).ldelim();
+    for (const v of m.networkPolicies) NetworkPolicy.write(v, w.uint32(5130).fork()).ldelim();
+    for (const [k, v] of Object.entries(m.labels)) {
+      const e = w.uint32(5138).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -16006,6 +16022,15 @@ export const NetworkService: MessageCodec<NetworkService> = {
           break;
         case 332:
           m.isGuest = r.bool();
+          break;
+        case 640:
+          m.nameAddresses.push(NameAddress.read(r, r.uint32() + r.pos));
+          break;
+        case 641:
+          m.networkPolicies.push(NetworkPolicy.read(r, r.uint32() + r.pos));
+          break;
+        case 642:
+          readMapEntry(r, m.labels, '', () => r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24165,6 +24190,7 @@ export interface ServiceEndpoint {
   readonly virtualAddresses: readonly NetworkAddress[];
   readonly ports: readonly PortConfig[];
   readonly error: string;
+  readonly nameAddresses: readonly NameAddress[];
 }
 export const ServiceEndpoint: MessageCodec<ServiceEndpoint> = {
   typeName: 'tessera.v1.ServiceEndpoint',
@@ -24172,14 +24198,16 @@ export const ServiceEndpoint: MessageCodec<ServiceEndpoint> = {
     { name: 'virtualAddresses', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => NetworkAddress as MessageCodec<never> },
     { name: 'ports', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => PortConfig as MessageCodec<never> },
     { name: 'error', number: 3, type: 'string', shape: 'one' },
+    { name: 'nameAddresses', number: 640, type: 'object', shape: 'list', message: (): MessageCodec<never> => NameAddress as MessageCodec<never> },
   ],
   create(init) {
-    return { virtualAddresses: [], ports: [], error: '', ...init };
+    return { virtualAddresses: [], ports: [], error: '', nameAddresses: [], ...init };
   },
   write(m, w) {
     for (const v of m.virtualAddresses) NetworkAddress.write(v, w.uint32(10).fork()).ldelim();
     for (const v of m.ports) PortConfig.write(v, w.uint32(18).fork()).ldelim();
     if (m.error !== '') w.uint32(26).string(m.error);
+    for (const v of m.nameAddresses) NameAddress.write(v, w.uint32(5122).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24201,6 +24229,9 @@ export const ServiceEndpoint: MessageCodec<ServiceEndpoint> = {
         case 3:
           m.error = r.string();
           break;
+        case 640:
+          m.nameAddresses.push(NameAddress.read(r, r.uint32() + r.pos));
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -24210,6 +24241,64 @@ export const ServiceEndpoint: MessageCodec<ServiceEndpoint> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ServiceEndpoint.read(r, r.len);
+  },
+};
+
+export interface NameAddress {
+  readonly name: string;
+  readonly networkId: string;
+  readonly address: string;
+  readonly addressV6: string;
+}
+export const NameAddress: MessageCodec<NameAddress> = {
+  typeName: 'tessera.v1.NameAddress',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'networkId', number: 2, type: 'string', shape: 'one' },
+    { name: 'address', number: 3, type: 'string', shape: 'one' },
+    { name: 'addressV6', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', networkId: '', address: '', addressV6: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.networkId !== '') w.uint32(18).string(m.networkId);
+    if (m.address !== '') w.uint32(26).string(m.address);
+    if (m.addressV6 !== '') w.uint32(34).string(m.addressV6);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(NameAddress.write, m);
+  },
+  read(r, end) {
+    const m = NameAddress.create() as Mutable<NameAddress>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.networkId = r.string();
+          break;
+        case 3:
+          m.address = r.string();
+          break;
+        case 4:
+          m.addressV6 = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as NameAddress;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return NameAddress.read(r, r.len);
   },
 };
 
@@ -24230,6 +24319,7 @@ export interface ServiceSpec {
   readonly autoscale?: AutoscaleSpec | undefined;
   readonly dockerNotes?: DockerNotes | undefined;
   readonly automaticUpdate?: AutomaticUpdate | undefined;
+  readonly networkPolicies: readonly NetworkPolicy[];
   readonly mode?:
     | { readonly kind: 'replicated'; readonly replicated: ReplicatedMode }
     | { readonly kind: 'global'; readonly global: GlobalMode }
@@ -24260,9 +24350,10 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     { name: 'autoscale', number: 230, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutoscaleSpec as MessageCodec<never> },
     { name: 'dockerNotes', number: 280, type: 'object', shape: 'one', message: (): MessageCodec<never> => DockerNotes as MessageCodec<never> },
     { name: 'automaticUpdate', number: 390, type: 'object', shape: 'one', message: (): MessageCodec<never> => AutomaticUpdate as MessageCodec<never> },
+    { name: 'networkPolicies', number: 640, type: 'object', shape: 'list', message: (): MessageCodec<never> => NetworkPolicy as MessageCodec<never> },
   ],
   create(init) {
-    return { name: '', labels: {}, allowFrom: [], startOrder: 0, dependsOn: [], routes: [], ...init };
+    return { name: '', labels: {}, allowFrom: [], startOrder: 0, dependsOn: [], routes: [], networkPolicies: [], ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -24286,6 +24377,7 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
     if (m.autoscale !== undefined) AutoscaleSpec.write(m.autoscale, w.uint32(1842).fork()).ldelim();
     if (m.dockerNotes !== undefined) DockerNotes.write(m.dockerNotes, w.uint32(2242).fork()).ldelim();
     if (m.automaticUpdate !== undefined) AutomaticUpdate.write(m.automaticUpdate, w.uint32(3122).fork()).ldelim();
+    for (const v of m.networkPolicies) NetworkPolicy.write(v, w.uint32(5122).fork()).ldelim();
     switch (m.mode?.kind) {
       case 'replicated':
         ReplicatedMode.write(m.mode.replicated, w.uint32(34).fork()).ldelim();
@@ -24372,6 +24464,9 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
         case 390:
           m.automaticUpdate = AutomaticUpdate.read(r, r.uint32() + r.pos);
           break;
+        case 640:
+          m.networkPolicies.push(NetworkPolicy.read(r, r.uint32() + r.pos));
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -24381,6 +24476,254 @@ export const ServiceSpec: MessageCodec<ServiceSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ServiceSpec.read(r, r.len);
+  },
+};
+
+export interface NetworkPolicy {
+  readonly name: string;
+  readonly tasks: readonly Expression[];
+  readonly ingress?: PolicyRules | undefined;
+  readonly egress?: PolicyRules | undefined;
+}
+export const NetworkPolicy: MessageCodec<NetworkPolicy> = {
+  typeName: 'tessera.v1.NetworkPolicy',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'tasks', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => Expression as MessageCodec<never> },
+    { name: 'ingress', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => PolicyRules as MessageCodec<never> },
+    { name: 'egress', number: 4, type: 'object', shape: 'one', message: (): MessageCodec<never> => PolicyRules as MessageCodec<never> },
+  ],
+  create(init) {
+    return { name: '', tasks: [], ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    for (const v of m.tasks) Expression.write(v, w.uint32(18).fork()).ldelim();
+    if (m.ingress !== undefined) PolicyRules.write(m.ingress, w.uint32(26).fork()).ldelim();
+    if (m.egress !== undefined) PolicyRules.write(m.egress, w.uint32(34).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(NetworkPolicy.write, m);
+  },
+  read(r, end) {
+    const m = NetworkPolicy.create() as Mutable<NetworkPolicy>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.tasks.push(Expression.read(r, r.uint32() + r.pos));
+          break;
+        case 3:
+          m.ingress = PolicyRules.read(r, r.uint32() + r.pos);
+          break;
+        case 4:
+          m.egress = PolicyRules.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as NetworkPolicy;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return NetworkPolicy.read(r, r.len);
+  },
+};
+
+export interface PolicyRules {
+  readonly rules: readonly PolicyRule[];
+}
+export const PolicyRules: MessageCodec<PolicyRules> = {
+  typeName: 'tessera.v1.PolicyRules',
+  fields: [
+    { name: 'rules', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => PolicyRule as MessageCodec<never> },
+  ],
+  create(init) {
+    return { rules: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.rules) PolicyRule.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(PolicyRules.write, m);
+  },
+  read(r, end) {
+    const m = PolicyRules.create() as Mutable<PolicyRules>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.rules.push(PolicyRule.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as PolicyRules;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return PolicyRules.read(r, r.len);
+  },
+};
+
+export interface PolicyRule {
+  readonly peers: readonly PolicyPeer[];
+  readonly ports: readonly PolicyPort[];
+}
+export const PolicyRule: MessageCodec<PolicyRule> = {
+  typeName: 'tessera.v1.PolicyRule',
+  fields: [
+    { name: 'peers', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => PolicyPeer as MessageCodec<never> },
+    { name: 'ports', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => PolicyPort as MessageCodec<never> },
+  ],
+  create(init) {
+    return { peers: [], ports: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.peers) PolicyPeer.write(v, w.uint32(10).fork()).ldelim();
+    for (const v of m.ports) PolicyPort.write(v, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(PolicyRule.write, m);
+  },
+  read(r, end) {
+    const m = PolicyRule.create() as Mutable<PolicyRule>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.peers.push(PolicyPeer.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.ports.push(PolicyPort.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as PolicyRule;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return PolicyRule.read(r, r.len);
+  },
+};
+
+export interface PolicyPeer {
+  readonly cidr: string;
+  readonly except: readonly string[];
+  readonly labels: readonly Expression[];
+}
+export const PolicyPeer: MessageCodec<PolicyPeer> = {
+  typeName: 'tessera.v1.PolicyPeer',
+  fields: [
+    { name: 'cidr', number: 1, type: 'string', shape: 'one' },
+    { name: 'except', number: 2, type: 'string', shape: 'list' },
+    { name: 'labels', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => Expression as MessageCodec<never> },
+  ],
+  create(init) {
+    return { cidr: '', except: [], labels: [], ...init };
+  },
+  write(m, w) {
+    if (m.cidr !== '') w.uint32(10).string(m.cidr);
+    for (const v of m.except) w.uint32(18).string(v);
+    for (const v of m.labels) Expression.write(v, w.uint32(26).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(PolicyPeer.write, m);
+  },
+  read(r, end) {
+    const m = PolicyPeer.create() as Mutable<PolicyPeer>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.cidr = r.string();
+          break;
+        case 2:
+          m.except.push(r.string());
+          break;
+        case 3:
+          m.labels.push(Expression.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as PolicyPeer;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return PolicyPeer.read(r, r.len);
+  },
+};
+
+export interface PolicyPort {
+  readonly protocol: Protocol;
+  readonly port: number;
+  readonly endPort: number;
+}
+export const PolicyPort: MessageCodec<PolicyPort> = {
+  typeName: 'tessera.v1.PolicyPort',
+  fields: [
+    { name: 'protocol', number: 1, type: 'object', shape: 'one', names: ProtocolNames },
+    { name: 'port', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'endPort', number: 3, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { protocol: 0, port: 0, endPort: 0, ...init };
+  },
+  write(m, w) {
+    if (m.protocol !== 0) w.uint32(8).int32(m.protocol);
+    if (m.port !== 0) w.uint32(16).uint32(m.port);
+    if (m.endPort !== 0) w.uint32(24).uint32(m.endPort);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(PolicyPort.write, m);
+  },
+  read(r, end) {
+    const m = PolicyPort.create() as Mutable<PolicyPort>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.protocol = r.int32() as Protocol;
+          break;
+        case 2:
+          m.port = r.uint32();
+          break;
+        case 3:
+          m.endPort = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as PolicyPort;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return PolicyPort.read(r, r.len);
   },
 };
 
@@ -25312,6 +25655,8 @@ export interface DnsName {
   readonly kind: DnsNameKind;
   readonly taskPrefix: string;
   readonly target: string;
+  readonly slot: number;
+  readonly ports: readonly MappedPort[];
 }
 export const DnsName: MessageCodec<DnsName> = {
   typeName: 'tessera.v1.DnsName',
@@ -25320,15 +25665,19 @@ export const DnsName: MessageCodec<DnsName> = {
     { name: 'kind', number: 2, type: 'object', shape: 'one', names: DnsNameKindNames },
     { name: 'taskPrefix', number: 3, type: 'string', shape: 'one' },
     { name: 'target', number: 4, type: 'string', shape: 'one' },
+    { name: 'slot', number: 640, type: 'uint32', shape: 'one' },
+    { name: 'ports', number: 641, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
   ],
   create(init) {
-    return { name: '', kind: 0, taskPrefix: '', target: '', ...init };
+    return { name: '', kind: 0, taskPrefix: '', target: '', slot: 0, ports: [], ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
     if (m.kind !== 0) w.uint32(16).int32(m.kind);
     if (m.taskPrefix !== '') w.uint32(26).string(m.taskPrefix);
     if (m.target !== '') w.uint32(34).string(m.target);
+    if (m.slot !== 0) w.uint32(5120).uint32(m.slot);
+    for (const v of m.ports) MappedPort.write(v, w.uint32(5130).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25352,6 +25701,12 @@ export const DnsName: MessageCodec<DnsName> = {
           break;
         case 4:
           m.target = r.string();
+          break;
+        case 640:
+          m.slot = r.uint32();
+          break;
+        case 641:
+          m.ports.push(MappedPort.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25491,6 +25846,7 @@ export interface TaskSpec {
   readonly isPidShared: boolean;
   readonly domainName: string;
   readonly containerRestart?: RestartPolicy | undefined;
+  readonly hasServiceLinks: boolean;
 }
 export const TaskSpec: MessageCodec<TaskSpec> = {
   typeName: 'tessera.v1.TaskSpec',
@@ -25510,9 +25866,10 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     { name: 'isPidShared', number: 371, type: 'bool', shape: 'one' },
     { name: 'domainName', number: 330, type: 'string', shape: 'one' },
     { name: 'containerRestart', number: 640, type: 'object', shape: 'one', message: (): MessageCodec<never> => RestartPolicy as MessageCodec<never> },
+    { name: 'hasServiceLinks', number: 331, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, domainName: '', ...init };
+    return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, domainName: '', hasServiceLinks: false, ...init };
   },
   write(m, w) {
     for (const v of m.containers) ContainerSpec.write(v, w.uint32(10).fork()).ldelim();
@@ -25530,6 +25887,7 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     if (m.isPidShared !== false) w.uint32(2968).bool(m.isPidShared);
     if (m.domainName !== '') w.uint32(2642).string(m.domainName);
     if (m.containerRestart !== undefined) RestartPolicy.write(m.containerRestart, w.uint32(5122).fork()).ldelim();
+    if (m.hasServiceLinks !== false) w.uint32(2648).bool(m.hasServiceLinks);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25586,6 +25944,9 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
           break;
         case 640:
           m.containerRestart = RestartPolicy.read(r, r.uint32() + r.pos);
+          break;
+        case 331:
+          m.hasServiceLinks = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -27613,6 +27974,7 @@ export interface Task {
   readonly volumes: readonly TaskVolume[];
   readonly usesNames: boolean;
   readonly listenTimeoutMs?: number | undefined;
+  readonly usesSelectors: boolean;
 }
 const sharedTaskSpec = new SharedValues<TaskSpec>();
 export const Task: MessageCodec<Task> = {
@@ -27645,9 +28007,10 @@ export const Task: MessageCodec<Task> = {
     { name: 'volumes', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskVolume as MessageCodec<never> },
     { name: 'usesNames', number: 330, type: 'bool', shape: 'one' },
     { name: 'listenTimeoutMs', number: 390, type: 'uint64', shape: 'one' },
+    { name: 'usesSelectors', number: 640, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], usesNames: false, ...init };
+    return { id: '', serviceId: '', serviceName: '', slot: 0, nodeId: '', specVersion: 0, desiredState: 0, labels: {}, ports: [], runNotBeforeMs: 0, restartCount: 0, assignedAtMs: 0, networks: [], nominatedNodeId: '', movedFromNodeId: '', imageDigests: [], jobRun: 0, jobFailures: 0, stopReason: '', isLost: false, volumes: [], usesNames: false, usesSelectors: false, ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -27682,6 +28045,7 @@ export const Task: MessageCodec<Task> = {
     for (const v of m.volumes) TaskVolume.write(v, w.uint32(722).fork()).ldelim();
     if (m.usesNames !== false) w.uint32(2640).bool(m.usesNames);
     if (m.listenTimeoutMs !== undefined) w.uint32(3120).uint64(safe(m.listenTimeoutMs, 'listenTimeoutMs'));
+    if (m.usesSelectors !== false) w.uint32(5120).bool(m.usesSelectors);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27774,6 +28138,9 @@ export const Task: MessageCodec<Task> = {
           break;
         case 390:
           m.listenTimeoutMs = toSafe(r.uint64(), 'listenTimeoutMs');
+          break;
+        case 640:
+          m.usesSelectors = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

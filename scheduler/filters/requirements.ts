@@ -56,7 +56,7 @@ export function requirementsOf(task: Task): Requirements {
     volumes: existingVolumes(task),
     clusterVolumes: clusterVolumesOf(task),
     hostAccessContainers: askingContainers(task.spec),
-    agentVersion: Math.max(agentVersionFor(task), hasNames(task) ? 5 : 0),
+    agentVersion: Math.max(agentVersionFor(task), agentVersionForNames(task)),
     perNodeMax: placement?.replicasMaxPerNode ?? 0,
     tolerations: placement?.tolerations ?? [],
     nodeAffinity: compileNodeAffinity(placement),
@@ -64,7 +64,10 @@ export function requirementsOf(task: Task): Requirements {
   };
 }
 
-const hasNames = ({ spec, usesNames }: Task): boolean => usesNames || Boolean(spec?.domainName);
+function agentVersionForNames({ spec, usesNames, usesSelectors }: Task): number {
+  if (usesSelectors || spec?.hasServiceLinks === true) return 6;
+  return usesNames || Boolean(spec?.domainName) ? 5 : 0;
+}
 
 /** A task on the host network does not need container networks. */
 function stoppingImpact({ spec, networks }: Task): HostProblemImpact {

@@ -1,10 +1,12 @@
 /** The records of services' `dnsNames`, SRV records, and the long forms of names in a namespace. Pure. */
-import { DnsNameKind, Protocol } from '#proto';
-import type { DnsName, MappedPort } from '#proto';
+import { DnsName, DnsNameKind, Protocol } from '#proto';
+import type { MappedPort } from '#proto';
+import { portsOf, virtualAddressOf } from '../view/names.ts';
+import { canonical } from './address.ts';
 import { RecordType } from './message.ts';
 import type { AnswerRecord } from './message.ts';
-import { recordsAt } from './zone.ts';
-import type { Found, NamedTask, Zone } from './zone.ts';
+import { addressed, recordsAt } from './zone.ts';
+import type { Found, NamedTask, Pointer, Zone } from './zone.ts';
 
 const domain = 'svc.cluster.local';
 
@@ -13,7 +15,7 @@ export const serverName = `kube-dns.kube-system.${domain}`;
 
 /** Whether no server outside the cluster can know the name. */
 export const isClusterName = (name: string): boolean =>
-  name.endsWith('.cluster.local') || name.endsWith('.svc');
+  name.endsWith('.cluster.local') || name.endsWith('.svc') || name.endsWith('.pod');
 
 /** `web` for web.NS, web.NS.svc and web.NS.svc.cluster.local; undefined for other names. */
 export function withoutNamespace({ namespace }: Zone, name: string): string | undefined {
@@ -34,13 +36,16 @@ const holdersOf = (zone: Zone, name: string): Holders => [...(zone.declared.get(
 const isHeadless = ({ kind }: DnsName): boolean =>
   kind === DnsNameKind.HEADLESS || kind === DnsNameKind.HEADLESS_ALL;
 
+const isFor = (one: DnsName, { slot }: Pick<NamedTask, 'slot'>): boolean =>
+  one.slot === 0 || one.slot === slot;
+
 const rankOf = ({ isServing, isStarted }: NamedTask): number =>
   Number(isServing) + Number(isStarted);
 
-/** The tasks that a headless name stands for. While a task is replaced, its slot counts with the one that is further. */
-function tasksOf(zone: Zone, serviceId: string, { kind }: DnsName): readonly NamedTask[] {
-  const tasks = [...(zone.tasks.get(serviceId)?.values() ?? [])];
-  if (kind === DnsNameKind.HEADLESS) return tasks.filter(({ isServing }) => isServing);
+/** The tasks that a name stands for. While a task is replaced, its slot counts with the one that is further. */
+function tasksOf(zone: Zone, serviceId: string, one: DnsName): readonly NamedTask[] {
+  const tasks = [...(zone.tasks.get(serviceId)?.values() ?? [])].filter((task) => isFor(one, task));
+  if (one.kind !== DnsNameKind.HEADLESS_ALL) return tasks.filter(({ isServing }) => isServing);
   const best = new Map<number, number>();
   for (const task of tasks) best.set(task.slot, Math.max(best.get(task.slot) ?? 0, rankOf(task)));
   return tasks.filter(
@@ -56,19 +61,16 @@ const labelOf = ({ taskPrefix }: DnsName, { slot, v4 }: NamedTask): string =>
 function usable(zone: Zone, holders: Holders): Holders {
   if (holders.length < 2) return holders;
   const isServed = ([id, one]: Holders[number]): boolean =>
-    one.kind !== DnsNameKind.VIP ||
-    zone.tasks
-      .get(id)
-      ?.values()
-      .some(({ isServing }) => isServing) === true;
+    isHeadless(one) || tasksOf(zone, id, one).length > 0;
   return holders.some(isServed) ? holders.filter(isServed) : holders;
 }
 
 function addressRecords(zone: Zone, holders: Holders): readonly AnswerRecord[] {
   return usable(zone, holders).flatMap(([id, one]) => {
     if (isHeadless(one)) return tasksOf(zone, id, one).flatMap(recordsAt);
-    const service = zone.services.get(id);
-    return service === undefined ? [] : recordsAt(service);
+    const named = zone.services.get(id);
+    const at = named && virtualAddressOf(named.service, one);
+    return at === undefined ? [] : recordsAt(addressed(at.address, at.addressV6));
   });
 }
 
@@ -80,8 +82,9 @@ function serviceRecords(
 ): readonly AnswerRecord[] {
   const records = new Map<string, AnswerRecord>();
   for (const [id, one] of usable(zone, holders)) {
-    const { portMap = [] } = zone.services.get(id)?.service ?? {};
-    const asked = isAsked === undefined ? portMap : portMap.filter(isAsked);
+    const service = zone.services.get(id)?.service;
+    const all = service === undefined ? [] : portsOf(service, one);
+    const asked = isAsked === undefined ? all : all.filter(isAsked);
     const ports = asked.map(({ port, targetPort }) => (isHeadless(one) ? targetPort : port));
     const names = isHeadless(one)
       ? tasksOf(zone, id, one).map((task) => `${labelOf(one, task)}.${one.name}`)
@@ -98,7 +101,7 @@ function portHolders(zone: Zone, name: string): Holders {
   if (zone.declared.has(name)) return holdersOf(zone, name);
   return [...(zone.byName.get(name) ?? [])]
     .filter((id) => (zone.services.get(id)?.service.portMap.length ?? 0) > 0)
-    .map((id) => [id, { name, kind: DnsNameKind.VIP, taskPrefix: '', target: '' }]);
+    .map((id) => [id, DnsName.create({ name })]);
 }
 
 /** A task finds itself before it is ready: servers bind to their own name. */
@@ -110,7 +113,7 @@ function taskRecords(
 ): readonly AnswerRecord[] {
   return holders.flatMap(([id, one]) => {
     const own = zone.tasks.get(id)?.get(asking);
-    if (own !== undefined && labelOf(one, own) === label) return recordsAt(own);
+    if (own !== undefined && isFor(one, own) && labelOf(one, own) === label) return recordsAt(own);
     return tasksOf(zone, id, one)
       .filter((task) => labelOf(one, task) === label)
       .flatMap(recordsAt);
@@ -136,19 +139,46 @@ export function declaredLookup(zone: Zone, name: string, type: number, asking: s
   }
   const dot = name.indexOf('.');
   const parent = name.slice(dot + 1);
-  const headless = holdersOf(zone, parent).filter(([, one]) => isHeadless(one));
-  if (headless.length === 0) return undefined;
+  const parents = holdersOf(zone, parent).filter(([, one]) => one.kind !== DnsNameKind.EXTERNAL);
+  if (parents.length === 0) return undefined;
   const label = name.slice(0, dot);
-  const records = taskRecords(zone, headless, label, asking);
+  const records = taskRecords(zone, parents, label, asking);
   if (records.length > 0) return records;
   // A name such as `dev` must not hide a whole domain of the internet.
-  return /-\d+$/.test(label) ? 'none' : undefined;
+  const isHeadlessName = parents.some(([, one]) => isHeadless(one));
+  return isHeadlessName && /-\d+$/.test(label) ? 'none' : undefined;
 }
 
-/** `web-0.NAME` for a slot, if the service gives its tasks such names. */
-export function declaredPointer(zone: Zone, serviceId: string, slot: number): string | undefined {
-  const { dnsNames = [] } = zone.services.get(serviceId)?.service ?? {};
-  const named = dnsNames.find(({ taskPrefix }) => taskPrefix !== '');
-  if (named === undefined || slot === 0) return undefined;
-  return fullName(zone, `${named.taskPrefix}-${slot - 1}.${named.name}`);
+/** `10-0-1-5.NAMESPACE.pod.cluster.local` has the address that it spells, whether a task has it or not. */
+export function podLookup({ namespace }: Zone, name: string): Found {
+  const [, label = '', own] = /^([\da-f-]+)\.([^.]+)\.pod(?:\.cluster\.local)?$/.exec(name) ?? [];
+  if (own !== namespace) return undefined;
+  const v4 = /^\d+(?:-\d+){3}$/.test(label) ? label.replaceAll('-', '.') : '';
+  return orNone(recordsAt(addressed(v4, label.replaceAll('-', ':'))));
+}
+
+/** For a task, `web-0.NAME` if the service gives it such a name. In a namespace, every address has a declared name. */
+export function declaredPointer(
+  zone: Zone,
+  address: string,
+  { serviceId, slot, isVirtual }: Pointer,
+): string | undefined {
+  const service = zone.services.get(serviceId)?.service;
+  const names = service?.dnsNames.filter(({ kind }) => kind !== DnsNameKind.EXTERNAL) ?? [];
+  if (service !== undefined && isVirtual) {
+    const named = names.find((one) => {
+      const at = virtualAddressOf(service, one);
+      return at !== undefined && [at.address, at.addressV6].map(canonical).includes(address);
+    });
+    return named === undefined || zone.namespace === '' ? undefined : fullName(zone, named.name);
+  }
+  const own = names.filter((one) => isFor(one, { slot }));
+  const prefixed = own.find(({ taskPrefix }) => taskPrefix !== '');
+  if (prefixed !== undefined && slot > 0)
+    return fullName(zone, `${prefixed.taskPrefix}-${slot - 1}.${prefixed.name}`);
+  // A pod with a host name and a subdomain has a name with a dot.
+  const named = own.find(({ name }) => name.includes('.')) ?? own[0];
+  if (named === undefined || zone.namespace === '' || address.includes(':')) return undefined;
+  const label = named.name.includes('.') ? '' : `${address.replaceAll('.', '-')}.`;
+  return fullName(zone, label + named.name);
 }

@@ -2,18 +2,19 @@
 import { EndpointMode } from '#proto';
 import type { DnsName, Endpoint, Network, NetworkService } from '#proto';
 import type { Change, ViewChanges } from '../view/view.ts';
-import { addressBytes, canonical, reverseLookupAddress } from './address.ts';
+import { canonical, reverseLookupAddress } from './address.ts';
 import { RecordType, ResponseCode, failure } from './message.ts';
 import type { Answer, AnswerRecord } from './message.ts';
 import {
   declaredLookup,
   declaredPointer,
   isClusterName,
+  podLookup,
   serverName,
   withoutNamespace,
 } from './declared-names.ts';
-import { Zone, recordsAt } from './zone.ts';
-import type { Addressed, Found } from './zone.ts';
+import { Zone, addressed, recordsAt } from './zone.ts';
+import type { Found } from './zone.ts';
 
 /**
  * TTL of answers, seconds. Shorter than the time before the address of a removed task is reused.
@@ -26,15 +27,6 @@ export interface DnsClient {
   /** All of its networks are internal: it cannot resolve external names. */
   readonly isInternal: boolean;
   readonly networkIds: readonly string[];
-}
-
-function addressed(address: string, addressV6: string): Addressed {
-  const v4 = addressBytes(address);
-  const v6 = addressBytes(addressV6);
-  return {
-    v4: v4?.length === 4 ? { type: RecordType.A, address: v4 } : undefined,
-    v6: v6?.length === 16 ? { type: RecordType.AAAA, address: v6 } : undefined,
-  };
 }
 
 const namesOf = ({ name, aliases }: NetworkService): ReadonlySet<string> =>
@@ -127,6 +119,8 @@ export class NameTable {
     const answers = zones.map(({ zone, isGuest }): Found => {
       if (address !== undefined) return reverseLookup(zone, address);
       if (zone.namespace !== '' && name === serverName) return recordsAt(zone.gateway);
+      const pod = podLookup(zone, name);
+      if (pod !== undefined) return pod;
       const lookup = (one: string): Found =>
         declaredLookup(zone, one, type, taskId) ?? forwardLookup(zone, one, taskId);
       // A guest names the namespace: `db` is never another namespace's database.
@@ -197,7 +191,7 @@ export class NameTable {
         if (zone.declared.get(name)?.size === 0) zone.declared.delete(name);
       }
       zone.services.delete(serviceId);
-      for (const key of keysOf(old)) zone.pointers.delete(key);
+      for (const key of [old, ...old.nameAddresses].flatMap(keysOf)) zone.pointers.delete(key);
     }
     if (now !== undefined) {
       for (const name of namesOf(now)) {
@@ -210,7 +204,8 @@ export class NameTable {
         zone.declared.set(one.name, byService.set(serviceId, one));
       }
       zone.services.set(serviceId, { service: now, ...addressed(now.address, now.addressV6) });
-      for (const key of keysOf(now)) zone.pointers.set(key, { serviceId, slot: 0 });
+      for (const key of [now, ...now.nameAddresses].flatMap(keysOf))
+        zone.pointers.set(key, { serviceId, slot: 0, isVirtual: true });
     }
     this.#tidy(networkId);
   }
@@ -244,7 +239,8 @@ export class NameTable {
     if (tasks === undefined) zone.tasks.set(serviceId, (tasks = new Map()));
     const addresses = addressed(endpoint.address, endpoint.addressV6);
     tasks.set(taskId, { slot, isServing, isStarted, isLost, ...addresses });
-    if (isServing) for (const key of keys) zone.pointers.set(key, { serviceId, slot });
+    if (isServing)
+      for (const key of keys) zone.pointers.set(key, { serviceId, slot, isVirtual: false });
     if (endpoint.nodeId !== this.#nodeId) return;
     for (const key of keys) this.#taskAt.set(key, taskId);
     const networkIds = this.#networksOf.get(taskId);
@@ -340,7 +336,7 @@ function reverseLookup(zone: Zone, address: string): Found {
   const name = zone.services.get(pointer?.serviceId ?? '')?.service.name ?? '';
   if (pointer === undefined || name === '') return undefined;
   const target =
-    declaredPointer(zone, pointer.serviceId, pointer.slot) ??
+    declaredPointer(zone, address, pointer) ??
     (pointer.slot === 0 ? name : `${pointer.slot}.${name}`);
   return [{ type: RecordType.PTR, target }];
 }

@@ -1,8 +1,10 @@
 /** What the name server knows about one network. Pure. */
 import type { DnsName, NetworkService } from '#proto';
+import { addressBytes } from './address.ts';
+import { RecordType } from './message.ts';
 import type { AddressRecord, AnswerRecord } from './message.ts';
 
-export interface Addressed {
+interface Addressed {
   readonly v4: AddressRecord | undefined;
   readonly v6: AddressRecord | undefined;
 }
@@ -16,6 +18,13 @@ export interface NamedTask extends Addressed {
 
 interface NamedService extends Addressed {
   readonly service: NetworkService;
+}
+
+/** Who has an address. */
+export interface Pointer {
+  readonly serviceId: string;
+  readonly slot: number;
+  readonly isVirtual: boolean;
 }
 
 /** Names of one network. */
@@ -36,7 +45,7 @@ export class Zone {
   /** By service id, then task id. */
   readonly tasks = new Map<string, Map<string, NamedTask>>();
   /** For reverse lookups, by address. */
-  readonly pointers = new Map<string, { readonly serviceId: string; readonly slot: number }>();
+  readonly pointers = new Map<string, Pointer>();
 
   get isEmpty(): boolean {
     return this.name === '' && this.services.size + this.pointers.size === 0;
@@ -48,3 +57,12 @@ export type Found = readonly AnswerRecord[] | 'none' | undefined;
 
 export const recordsAt = ({ v4, v6 }: Addressed): readonly AnswerRecord[] =>
   [v4, v6].filter((record) => record !== undefined);
+
+export function addressed(address: string, addressV6: string): Addressed {
+  const v4 = addressBytes(address);
+  const v6 = addressBytes(addressV6);
+  return {
+    v4: v4?.length === 4 ? { type: RecordType.A, address: v4 } : undefined,
+    v6: v6?.length === 16 ? { type: RecordType.AAAA, address: v6 } : undefined,
+  };
+}

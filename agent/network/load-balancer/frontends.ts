@@ -14,6 +14,8 @@ export interface Frontend {
   readonly targetPort: number | undefined;
   /** Virtual addresses only: `PROTOCOL . PORT` and the tasks' port, where they differ. */
   readonly portMap?: readonly (readonly [string, number])[];
+  /** Only the task in this slot gets its connections; undefined or 0 = all. */
+  readonly slot?: number;
   /** 0 = no session affinity. */
   readonly affinitySeconds: number;
 }

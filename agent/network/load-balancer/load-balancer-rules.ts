@@ -36,7 +36,7 @@ export class LoadBalancerRules {
   readonly #hostPorts = new HostPorts(this.contents, (key) => this.#noteNewUdpPort(key));
   readonly #isolation: Isolation;
   readonly #ingressGuard: IngressGuard;
-  /** By service key and family. */
+  /** By service key, family and slot; slot 0 has all tasks. */
   readonly #pools = new Map<string, BackendPool>();
   readonly #services = new Map<string, KnownService>();
   /** UDP ports that gained their first backend, by frontend key. */
@@ -160,22 +160,39 @@ export class LoadBalancerRules {
     for (const [name, claim] of before) if (!wanted.has(name)) this.#dispatch.release(claim);
     const claims = new Map<string, Claim>();
     for (const [name, frontend] of wanted) {
-      const pool = this.#pool(key, frontend.family);
+      const pool = this.#pool(key, frontend.family, frontend.slot);
       claims.set(name, before.get(name) ?? this.#dispatch.claim(frontend, pool));
     }
     if (service === undefined) this.#services.delete(key);
     else this.#services.set(key, { service, claims });
-    for (const family of families) this.#dropUnused(key, family);
+    for (const family of families) this.#dropUnused(key, family, 0);
+    for (const { frontend } of before.values())
+      this.#dropUnused(key, frontend.family, frontend.slot);
   }
 
   #frontendsOf(service: NetworkService): readonly Frontend[] {
-    const { sessionAffinitySeconds: affinitySeconds, address, addressV6 } = service;
-    const portMap = service.portMap
-      .filter(({ port, targetPort }) => port !== targetPort)
-      .map((one) => [`${protocolNumber(one)} . ${one.port}`, one.targetPort] as const);
-    const virtual = bareAddresses(address, addressV6).map(({ family, address: key }): Frontend => {
-      return { kind: 'vip', family, key, targetPort: undefined, portMap, affinitySeconds };
+    const { sessionAffinitySeconds: affinitySeconds } = service;
+    const named = service.nameAddresses.flatMap((at) => {
+      const one = service.dnsNames.find(({ name }) => name === at.name);
+      return one === undefined ? [] : [{ at, ports: one.ports, slot: one.slot }];
     });
+    const virtual = [{ at: service, ports: service.portMap, slot: 0 }, ...named].flatMap(
+      ({ at, ports, slot }) => {
+        const portMap = ports
+          .filter(({ port, targetPort }) => port !== targetPort)
+          .map((one) => [`${protocolNumber(one)} . ${one.port}`, one.targetPort] as const);
+        const shared = {
+          kind: 'vip',
+          targetPort: undefined,
+          portMap,
+          affinitySeconds,
+          slot,
+        } as const;
+        return bareAddresses(at.address, at.addressV6).map(
+          ({ family, address: key }): Frontend => ({ ...shared, family, key }),
+        );
+      },
+    );
     const published = service.ports
       .filter((port) => !this.#hostOwned.has(portName(port)))
       .flatMap((port) =>
@@ -214,31 +231,34 @@ export class LoadBalancerRules {
     const { networkId, serviceId, taskId } = endpoint;
     if (serviceId === '') return;
     const key = serviceKey(networkId, serviceId);
-    if (address === undefined) {
-      this.#pools.get(poolKey(key, family))?.remove(taskId);
-      this.#dropUnused(key, family);
-      return;
+    for (const slot of new Set([0, endpoint.slot])) {
+      if (address === undefined) {
+        this.#pools.get(poolKey(key, family, slot))?.remove(taskId);
+        this.#dropUnused(key, family, slot);
+        continue;
+      }
+      const mark = markOf(addressOf(endpoint, 4) ?? address);
+      this.#pool(key, family, slot).put({ taskId, address, mark });
     }
-    const mark = markOf(addressOf(endpoint, 4) ?? address);
-    this.#pool(key, family).put({ taskId, address, mark });
   }
 
-  #pool(key: string, family: Family): BackendPool {
-    const name = poolKey(key, family);
+  #pool(key: string, family: Family, slot = 0): BackendPool {
+    const name = poolKey(key, family, slot);
     const pool = this.#pools.get(name) ?? new BackendPool();
     this.#pools.set(name, pool);
     return pool;
   }
 
-  #dropUnused(key: string, family: Family): void {
-    const name = poolKey(key, family);
+  #dropUnused(key: string, family: Family, slot = 0): void {
+    const name = poolKey(key, family, slot);
+    if (this.#pools.get(name)?.isUnused !== true) return;
     // A waiting claim is not subscribed to its pool yet, but still needs it.
-    const isClaimed = (this.#services.get(key)?.claims.size ?? 0) > 0;
-    if (!isClaimed && this.#pools.get(name)?.isUnused === true) this.#pools.delete(name);
+    const claims = [...(this.#services.get(key)?.claims.values() ?? [])];
+    if (!claims.some(({ frontend }) => (frontend.slot ?? 0) === slot)) this.#pools.delete(name);
   }
 }
 
-const poolKey = (key: string, family: Family): string => `${key}/${family}`;
+const poolKey = (key: string, family: Family, slot: number): string => `${key}/${family}/${slot}`;
 
 function gatewaysOf(network: Network | undefined) {
   const subnets = network?.allocation?.subnets ?? [];

@@ -197,10 +197,11 @@ export class OverlayPlan {
   }
 
   #changeService({ old, now }: Change<NetworkService>): void {
-    const cidrsOf = (service: NetworkService | undefined): readonly string[] => [
-      ...(service === undefined || service.address === '' ? [] : [`${service.address}/32`]),
-      ...(service === undefined || service.addressV6 === '' ? [] : [`${service.addressV6}/128`]),
-    ];
+    const cidrsOf = (service: NetworkService | undefined): readonly string[] =>
+      (service === undefined ? [] : [service, ...service.nameAddresses]).flatMap((one) => [
+        ...(one.address === '' ? [] : [`${one.address}/32`]),
+        ...(one.addressV6 === '' ? [] : [`${one.addressV6}/128`]),
+      ]);
     const { networkId = '', serviceId = '' } = now ?? old ?? {};
     const virtual = this.#virtual.get(networkId) ?? new Map<string, Set<string>>();
     this.#virtual.set(networkId, virtual);

@@ -23,6 +23,10 @@ export function withoutIpv6(message: NetworkChanges): NetworkChanges {
         : { ...host, addresses: { ...host.addresses, addressV6: '' } },
     ),
     endpoints: message.endpoints.map((endpoint) => ({ ...endpoint, addressV6: '' })),
-    services: message.services.map((service) => ({ ...service, addressV6: '' })),
+    services: message.services.map((service) => ({
+      ...service,
+      addressV6: '',
+      nameAddresses: service.nameAddresses.map((one) => ({ ...one, addressV6: '' })),
+    })),
   });
 }

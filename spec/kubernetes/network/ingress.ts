@@ -13,6 +13,7 @@ import { checkClass, readAnnotations } from './annotations.ts';
 import type { Annotated, Lookups } from './annotations.ts';
 import { isJob } from './reach.ts';
 import type { NetworkContext } from './reach.ts';
+import { requireAllPods } from './services.ts';
 import type { ServicePorts, Target } from './services.ts';
 
 interface IngressContext extends NetworkContext {
@@ -53,6 +54,7 @@ function backendOf(
     throw field.problem(
       `a route leads to one workload, but Service/${name} selects several: narrow its selector`,
     );
+  requireAllPods(field, target);
   const isKnown = Object.hasOwn(appProtocols, port.appProtocol);
   return {
     ...target,

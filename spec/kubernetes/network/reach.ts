@@ -31,6 +31,13 @@ export const reachOf = (workload: Workload): Reach => ({
 
 export const isJob = ({ service }: Workload): boolean => service.mode?.kind === 'replicatedJob';
 
+/** Whether its pods are numbered from 0. */
+export function isIndexed({ object: { kind, root } }: Workload): boolean {
+  if (kind !== 'Job' && kind !== 'CronJob') return kind === 'StatefulSet';
+  const spec = kind === 'Job' ? root.get('spec') : root.get('spec', 'jobTemplate', 'spec');
+  return spec.get('completionMode').text() === 'Indexed';
+}
+
 export const isOnHost = ({ workload }: Reach): boolean =>
   workload.service.task?.networks.some(({ network }) => network === 'host') === true;
 

@@ -1,16 +1,21 @@
 /** Services become names and ports of the workloads that they select. */
 import { DnsName, DnsNameKind, MappedPort, PortConfig, Protocol, PublishMode } from '#proto';
 import { portMax } from '../../limits.ts';
-import type { KubernetesObject } from '../context.ts';
+import { indexLabels, labelsOfSlot } from '../../namespace.ts';
+import type { KubernetesObject, Workload } from '../context.ts';
 import { isHook } from '../hooks.ts';
 import type { Field } from '../read/field.ts';
 import { isSaved } from '../read/objects.ts';
-import { labelsSelector } from '../selector.ts';
-import { isJob, isOnHost } from './reach.ts';
+import { isIndexed, isJob, isOnHost } from './reach.ts';
 import type { NetworkContext, Reach } from './reach.ts';
 
-export interface Target {
+interface Selected {
   readonly reach: Reach;
+  /** The slot of the one pod that is selected; 0 = all. */
+  readonly slot: number;
+}
+
+export interface Target extends Selected {
   readonly port: number;
 }
 
@@ -26,33 +31,69 @@ export interface ServicePort {
 /** By the Service's name. Undefined for one that was refused. */
 export type ServicePorts = ReadonlyMap<string, readonly ServicePort[] | undefined>;
 
-/** The jobs of a chart often have the labels of its server, without serving anything. */
-function selected({ root, name }: KubernetesObject, { reaches }: NetworkContext): readonly Reach[] {
-  const selector = root.get('spec', 'selector');
-  const matches = labelsSelector(selector);
-  const all = reaches.filter(({ workload }) => !selector.isEmpty && matches(workload.podLabels));
-  const own = all.filter(({ workload }) => !isHook(workload.object));
-  const servers = own.filter(({ workload }) => !isJob(workload) || workload.subdomain === name);
-  const chosen = servers.length > 0 ? servers : own;
-  if (chosen.length === 0)
-    selector.note('selects no workload of this stack, so the name does not resolve');
-  if (chosen.some(isOnHost))
-    selector.note("pods with hostNetwork have no name: use their node's address");
-  return chosen.filter((reach) => !isOnHost(reach));
+/** Undefined if the selector matches none of its pods, however many it has. */
+function slotOf(workload: Workload, wanted: Readonly<Record<string, string>>): number | undefined {
+  const keys: readonly string[] = isIndexed(workload) ? Object.values(indexLabels) : [];
+  const [, value = ''] = Object.entries(wanted).find(([key]) => keys.includes(key)) ?? [];
+  const slot = Number(/\d{1,5}$/.exec(value)?.[0] ?? -1) + 1;
+  const labels = slot === 0 ? workload.podLabels : labelsOfSlot(workload.service.labels, slot);
+  return Object.entries(wanted).every(([key, one]) => labels[key] === one) ? slot : undefined;
 }
 
-function portOf(field: Field, reaches: readonly Reach[]): ServicePort {
+function countOf({ service: { mode, autoscale } }: Workload): number {
+  if (mode?.kind === 'replicatedJob') return mode.replicatedJob.completions;
+  return autoscale?.max ?? (mode?.kind === 'replicated' ? mode.replicated.replicas : 0);
+}
+
+/** The jobs of a chart often have the labels of its server, without serving anything. */
+function selected(
+  { root, name }: KubernetesObject,
+  { reaches }: NetworkContext,
+): readonly Selected[] {
+  const selector = root.get('spec', 'selector');
+  const wanted = selector.pairs();
+  const all = reaches.flatMap((reach) => {
+    const slot = selector.isEmpty ? undefined : slotOf(reach.workload, wanted);
+    return slot === undefined ? [] : [{ reach, slot }];
+  });
+  const own = all.filter(({ reach }) => !isHook(reach.workload.object));
+  const servers = own.filter(
+    ({ reach: { workload } }) => !isJob(workload) || workload.subdomain === name,
+  );
+  const chosen = servers.length > 0 ? servers : own;
+  // Each Service gets its own warning, which a shared text would merge.
+  if (chosen.length === 0)
+    selector.note(`selects no workload of this stack, so the name ${name} does not resolve`);
+  for (const { reach, slot } of chosen)
+    if (slot > countOf(reach.workload))
+      selector.note(
+        `selects pod ${slot - 1} of ${reach.workload.object.title}, which does not have that many, so ${name} leads nowhere`,
+      );
+  if (chosen.some(({ reach }) => isOnHost(reach)))
+    selector.note(`pods with hostNetwork do not get the name ${name}: use their node's address`);
+  return chosen.filter(({ reach }) => !isOnHost(reach));
+}
+
+/** Published ports and routes lead to all tasks of a service. */
+export function requireAllPods(field: Field, { reach: { workload }, slot }: Target): void {
+  if (slot === 0) return;
+  throw field.problem(
+    `not supported: a published port or a route leads to all pods of ${workload.object.title}, but the Service selects one: use it only inside the cluster, with the type ClusterIP`,
+  );
+}
+
+function portOf(field: Field, reaches: readonly Selected[]): ServicePort {
   field.get('port').required();
   const port = field.get('port').integer(1, portMax) ?? 0;
   const protocol = Protocol[field.get('protocol').choice(['TCP', 'UDP']) ?? 'TCP'];
   const wanted = field.get('targetPort').integerOrText() || port;
   if (typeof wanted === 'number') field.get('targetPort').integer(0, portMax);
-  const targets = reaches.flatMap((reach) => {
-    if (typeof wanted === 'number') return [{ reach, port: wanted }];
+  const targets = reaches.flatMap(({ reach, slot }) => {
+    if (typeof wanted === 'number') return [{ reach, slot, port: wanted }];
     const found = reach.workload.ports.find(
       (one) => one.name === wanted && one.protocol === protocol,
     );
-    return found === undefined ? [] : [{ reach, port: found.port }];
+    return found === undefined ? [] : [{ reach, slot, port: found.port }];
   });
   if (targets.length === 0 && reaches.length > 0)
     field.get('targetPort').note('no container has a port of this name, so the port leads nowhere');
@@ -60,25 +101,17 @@ function portOf(field: Field, reaches: readonly Reach[]): ServicePort {
   return { field, name: field.get('name').text() ?? '', port, protocol, appProtocol, targets };
 }
 
-/** Who has mapped each entry of a port map. */
-type Origins = Map<MappedPort, string>;
+const isSamePort = (a: MappedPort, b: MappedPort): boolean =>
+  a.port === b.port && a.protocol === b.protocol;
 
-function mapPort(
-  { field, name, port, protocol }: ServicePort,
-  { reach, port: targetPort }: Target,
-  title: string,
-  origins: Origins,
-): void {
-  const same = reach.portMap.filter((one) => one.port === port && one.protocol === protocol);
-  const rival = same.find((one) => one.targetPort !== targetPort);
-  if (rival !== undefined)
-    throw field.problem(
-      `port ${port} leads to port ${targetPort} of ${reach.workload.object.title}, but in ${origins.get(rival)} to port ${rival.targetPort}: the Services of a workload share one address, so change one of the two ports`,
-    );
-  if (same.some((one) => one.name === name)) return;
-  const entry = MappedPort.create({ name, protocol, port, targetPort });
-  reach.portMap.push(entry);
-  origins.set(entry, title);
+/** Adds them to the port map of the workload's virtual IP; false, and adds none, if that leads one of them elsewhere. */
+function share({ portMap }: Reach, ports: readonly MappedPort[]): boolean {
+  const isTaken = (port: MappedPort): boolean =>
+    portMap.some((one) => isSamePort(one, port) && one.targetPort !== port.targetPort);
+  if (ports.some(isTaken)) return false;
+  for (const port of ports)
+    if (!portMap.some((one) => isSamePort(one, port) && one.name === port.name)) portMap.push(port);
+  return true;
 }
 
 const internalAnnotation =
@@ -115,6 +148,7 @@ function publish(
     throw field.problem(
       `a published port leads to one workload, but the Service selects ${target.reach.workload.object.title} and ${second.reach.workload.object.title}: narrow its selector`,
     );
+  requireAllPods(field, target);
   const isTaken = context.reaches.some(({ published }) =>
     published.some((one) => one.publishedPort === wanted && one.protocol === protocol),
   );
@@ -166,37 +200,41 @@ function addExternalName({ root, name }: KubernetesObject, { reaches }: NetworkC
   carrier?.names.push(DnsName.create({ name, kind: DnsNameKind.EXTERNAL, target }));
 }
 
-function addNames({ root, name }: KubernetesObject, reaches: readonly Reach[]): void {
+function addNames(
+  { root, name }: KubernetesObject,
+  chosen: readonly Selected[],
+  all: readonly ServicePort[],
+): void {
   const early = root.get('spec', 'publishNotReadyAddresses');
   const isEarly = early.boolean() === true;
   const headless = isEarly ? DnsNameKind.HEADLESS_ALL : DnsNameKind.HEADLESS;
-  const kind = isHeadless(root) ? headless : DnsNameKind.VIP;
-  if (isEarly && kind === DnsNameKind.VIP)
+  if (isEarly && !isHeadless(root))
     early.note('ignored: only ready pods get connections, unless the Service is headless');
-  for (const { workload, names } of reaches) {
+  for (const { reach, slot } of chosen) {
+    const { workload, names } = reach;
+    const ports = all.flatMap(({ name, protocol, port, targets }) =>
+      targets
+        .filter((one) => one.reach === reach)
+        .map((one) => MappedPort.create({ name, protocol, port, targetPort: one.port })),
+    );
+    const virtual = (): DnsNameKind =>
+      slot === 0 && share(reach, ports) ? DnsNameKind.VIP : DnsNameKind.OWN_VIP;
+    const kind = isHeadless(root) ? headless : virtual();
     const isOwn = workload.subdomain === name;
-    const isSet = isOwn && workload.object.kind === 'StatefulSet';
+    const isNumbered = isOwn && isIndexed(workload);
+    const prefix = workload.object.name;
+    const isUsable = isHeadless(root) || (prefix.length <= 56 && !prefix.includes('.'));
+    const taskPrefix = isNumbered && isUsable ? prefix : '';
+    names.push(DnsName.create({ name, kind, taskPrefix, slot, ports }));
     const hostname = workload.pod.get('hostname').text() ?? '';
-    const { mode } = workload.service;
-    const hasPeers = mode?.kind === 'replicated' && mode.replicated.replicas > 1;
-    if (isSet && hasPeers && kind === DnsNameKind.VIP)
-      root.note(
-        `is not headless, so the pods of ${workload.object.title} have no names of their own`,
-      );
-    const taskPrefix = isSet && kind !== DnsNameKind.VIP ? workload.object.name : '';
-    names.push(DnsName.create({ name, kind, taskPrefix }));
-    if (isOwn && !isSet && hostname !== '')
+    if (isOwn && !isNumbered && hostname !== '')
       names.push(DnsName.create({ name: `${hostname}.${name}`, kind: headless }));
   }
 }
 
 const isHeadless = (root: Field): boolean => root.get('spec', 'clusterIP').text() === 'None';
 
-function convertService(
-  object: KubernetesObject,
-  context: NetworkContext,
-  origins: Origins,
-): readonly ServicePort[] {
+function convertService(object: KubernetesObject, context: NetworkContext): readonly ServicePort[] {
   const spec = object.root.get('spec');
   const type = spec.get('type').choice(['ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName']);
   if (type === 'ExternalName') {
@@ -211,45 +249,30 @@ function convertService(
     .get('ports')
     .items()
     .map((field) => portOf(field, candidates));
-  const served = (reach: Reach): number =>
+  const served = ({ reach }: Selected): number =>
     ports.filter(({ targets }) => targets.some((one) => one.reach === reach)).length;
-  const serving = candidates.filter((reach) => served(reach) > 0);
+  const serving = candidates.filter((one) => served(one) > 0);
   const reaches = hasAddress && serving.length > 0 ? serving : candidates;
   if (hasAddress && new Set(reaches.map(served)).size > 1)
     spec
       .get('selector')
       .note('the name leads to each of these workloads, although they do not have the same ports');
-  addNames(object, reaches);
-  for (const port of hasAddress ? ports : [])
-    for (const target of port.targets) mapPort(port, target, object.title, origins);
+  addNames(object, reaches, ports);
   const timeout = spec
     .get('sessionAffinityConfig', 'clientIP', 'timeoutSeconds')
     .integer(1, 86_400);
   if (spec.get('sessionAffinity').choice(['None', 'ClientIP']) === 'ClientIP')
-    for (const reach of reaches) reach.affinitySeconds = timeout ?? 10_800;
+    for (const { reach } of reaches) reach.affinitySeconds = timeout ?? 10_800;
   publishAll(object, type ?? 'ClusterIP', ports, context);
   return ports;
 }
 
-/** The ports of a headless Service matter only for SRV records. */
-function addPortNames(ports: readonly ServicePort[]): void {
-  for (const { name, protocol, targets } of ports)
-    for (const { reach, port } of targets) {
-      const same = reach.portMap.filter((one) => one.port === port && one.protocol === protocol);
-      if (name !== '' && same.every((one) => one.targetPort === port && one.name !== name))
-        reach.portMap.push(MappedPort.create({ name, protocol, port, targetPort: port }));
-    }
-}
-
-export function convertServices(context: NetworkContext): ServicePorts {
-  const origins: Origins = new Map();
-  const converted = context
-    .all('Service')
-    .map(
-      (object) =>
-        [object, context.attempt(object, () => convertService(object, context, origins))] as const,
-    );
-  for (const [{ root }, ports] of converted)
-    if (ports !== undefined && isHeadless(root)) addPortNames(ports);
-  return new Map(converted.map(([{ name }, ports]) => [name, ports]));
-}
+export const convertServices = (context: NetworkContext): ServicePorts =>
+  new Map(
+    context
+      .all('Service')
+      .map((object) => [
+        object.name,
+        context.attempt(object, () => convertService(object, context)),
+      ]),
+  );

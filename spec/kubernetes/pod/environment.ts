@@ -9,6 +9,7 @@ import type { Field } from '../read/field.ts';
 import type { DataKind, Entry } from '../storage/data.ts';
 import { factOf } from './downward.ts';
 import type { Fact } from './downward.ts';
+import { isLink } from './network.ts';
 import { asTemplate, indexTemplate } from './scope.ts';
 import type { PodScope } from './scope.ts';
 
@@ -58,6 +59,8 @@ export class Environment {
   readonly #values = new Map<string, Value>();
   /** The variables to which references are left for the node. */
   readonly #awaited = new Set<string>();
+  /** Whether it refers to a variable that the node sets for a Service. */
+  #hasLinks = false;
 
   constructor(scope: PodScope, container: Field) {
     this.#scope = scope;
@@ -80,7 +83,7 @@ export class Environment {
       const field = this.#container.get(key);
       return field.texts().map((word) => this.#expand(field, word));
     });
-    const expandsVariables = this.#awaited.size > 0;
+    const expandsVariables = this.#awaited.size > 0 || this.#hasLinks;
     const written = ({ kind, text }: Value): string =>
       kind === 'text' && expandsVariables ? unexpandable(text) : text;
     const values = [...this.#values];
@@ -166,8 +169,10 @@ export class Environment {
     const values = piecesOf(given).map(({ name, text }): Value => {
       if (name === undefined) return { kind: 'text', text };
       const value = this.#values.get(name);
-      if (value === undefined && /^\w+_SERVICE_(?:HOST|PORT)$/.test(name))
-        field.note("variables such as NAME_SERVICE_HOST are not set: use the Service's name");
+      if (value === undefined && isLink(this.#scope, field, name)) {
+        this.#hasLinks = true;
+        return { kind: 'late', text };
+      }
       if (value === undefined || value.kind === 'text') return value ?? { kind: 'text', text };
       this.#awaited.add(name);
       return { kind: 'late', text };

@@ -1,6 +1,7 @@
 /** A pod's own names, and how it resolves others. */
 import { DnsConfig, NetworkAttachmentConfig } from '#proto';
 import type { TaskSpec } from '#proto';
+import type { Field } from '../read/field.ts';
 import { asTemplate, podNameOf } from './scope.ts';
 import type { PodScope } from './scope.ts';
 
@@ -27,13 +28,29 @@ function dnsOf({ pod, context }: PodScope, isOnHost: boolean): DnsConfig | undef
 function namesOf(scope: PodScope): Pick<TaskSpec, 'hostname' | 'domainName'> {
   const { pod, subdomain, context, object } = scope;
   const given = asTemplate(pod.get('hostname').text() ?? '');
-  const isOwn = given !== '' && object.kind !== 'StatefulSet';
+  const isOwn = given !== '' && !scope.isIndexed;
   const name = isOwn ? given : podNameOf(scope);
   const hostname = object.kind === 'Pod' ? name.slice(0, 63).replace(/[-.]+$/, '') : name;
   const domainName = subdomain && `${subdomain}.${context.namespace}.svc.cluster.local`;
   return pod.get('setHostnameAsFQDN').boolean() === true && domainName !== ''
     ? { hostname: `${hostname}.${domainName}`, domainName: '' }
     : { hostname, domainName };
+}
+
+/** Whether its containers get variables such as NAME_SERVICE_HOST. */
+const hasLinks = (pod: Field): boolean =>
+  pod.get('enableServiceLinks').boolean() !== false && pod.get('hostNetwork').boolean() !== true;
+
+/** Whether the node may set this variable for a Service. `field` refers to it. */
+export function isLink({ pod, context }: PodScope, field: Field, name: string): boolean {
+  const [, prefix, isPlain] =
+    /^(\w+?)_(?:SERVICE_HOST|SERVICE_PORT\w*|PORT_\d+_(?:TCP|UDP)\w*|(PORT))$/.exec(name) ?? [];
+  const service = prefix?.toLowerCase().replaceAll('_', '-');
+  if (service === undefined || (isPlain && !context.find('Service', service))) return false;
+  if (service === 'kubernetes') field.note(`${name} is not set: there is no Kubernetes API`);
+  else if (pod.get('hostNetwork').boolean() === true)
+    field.note(`${name} is not set: a task on the host network cannot reach Services`);
+  return service !== 'kubernetes' && hasLinks(pod);
 }
 
 export function networkOf(scope: PodScope): Partial<TaskSpec> {
@@ -50,7 +67,8 @@ export function networkOf(scope: PodScope): Partial<TaskSpec> {
         .map((name) => `${name}:${address}`);
     });
   const common = { ...namesOf(scope), hosts, dns: dnsOf(scope, isOnHost) };
-  if (!isOnHost) return common;
+  const hasServiceLinks = hasLinks(pod);
+  if (!isOnHost) return { ...common, hasServiceLinks };
   const networks = [NetworkAttachmentConfig.create({ network: 'host' })];
   return { ...common, hostname: '{{.Node.Hostname}}', domainName: '', networks };
 }

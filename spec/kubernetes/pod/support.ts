@@ -22,7 +22,9 @@ const pod: SupportTable = {
   hostIPC: refused("tasks cannot use the node's shared memory", 'false'),
   hostUsers: refused('tasks have no user namespaces', 'true'),
   shareProcessNamespace: yes,
-  enableServiceLinks: idle('variables such as `NAME_SERVICE_HOST` are never set'),
+  enableServiceLinks: translated(
+    'variables such as `NAME_SERVICE_HOST`, but none for `kubernetes`',
+  ),
   imagePullSecrets: ignored("give the cluster the credentials with 'tsctl login'"),
   nodeName: yes,
   nodeSelector: translated(

@@ -28,28 +28,41 @@ export const mappedPortText = (one: MappedPort): string =>
 
 const kinds = {
   vip: DnsNameKind.VIP,
+  'own-vip': DnsNameKind.OWN_VIP,
   headless: DnsNameKind.HEADLESS,
   'headless-all': DnsNameKind.HEADLESS_ALL,
   external: DnsNameKind.EXTERNAL,
 };
 
-/** "NAME", or "name=NAME,type=TYPE,task-prefix=PREFIX,target=HOST". */
+/** "NAME", or "name=NAME,type=TYPE,task-prefix=PREFIX,target=HOST,slot=N,port=80:8080", where the port may be repeated. */
 export function parseDnsName(flag: string, text: string): DnsName {
   if (!text.includes('=')) return DnsName.create({ name: text });
-  const fields = new Map([...parseFields(flag, text)].map(([key, value = '']) => [key, value]));
-  const known = ['name', 'type', 'task-prefix', 'target'];
+  const pairs = [...parseFields(flag, text)].map(([key, value = '']) => [key, value] as const);
+  const fields = new Map(pairs);
+  const known = ['name', 'type', 'task-prefix', 'target', 'slot', 'port'];
   const unknown = fields.keys().find((key) => !known.includes(key));
   if (unknown !== undefined)
     throw new UsageError(`${flag} '${text}': unknown field '${unknown}': use ${known.join(', ')}`);
-  const [name = '', type, taskPrefix = '', target = ''] = known.map((key) => fields.get(key));
+  const [name = '', type, taskPrefix = '', target = '', slotText] = known.map((key) =>
+    fields.get(key),
+  );
   if (name === '') throw new UsageError(`${flag} '${text}': name is missing`);
-  const kind = parseChoice(`${flag} type`, type ?? (target === '' ? 'vip' : 'external'), kinds);
-  return DnsName.create({ name, kind, taskPrefix, target });
+  const slot = slotText === undefined ? 0 : parseInteger(`${flag} slot`, slotText, 1, 2 ** 31);
+  const ports = pairs.flatMap(([key, value]) =>
+    key === 'port' ? parseMappedPort(flag, value) : [],
+  );
+  const usual = slot > 0 || ports.length > 0 ? 'own-vip' : 'vip';
+  const kind = parseChoice(`${flag} type`, type ?? (target === '' ? usual : 'external'), kinds);
+  return DnsName.create({ name, kind, taskPrefix, target, slot, ports });
 }
 
 /** What the name stands for, as in `headless, tasks web-N.db`. */
-export function dnsNameSummary({ name, kind, taskPrefix, target }: DnsName): string {
+export function dnsNameSummary({ name, kind, taskPrefix, target, slot, ports }: DnsName): string {
   const [type = ''] = Object.entries(kinds).find(([, one]) => one === kind) ?? [];
-  if (taskPrefix !== '') return `${type}, tasks ${taskPrefix}-N.${name}`;
-  return `${type} ${target}`.trimEnd();
+  return [
+    `${type} ${target}`.trimEnd(),
+    ...(slot === 0 ? [] : [`slot ${slot}`]),
+    ...(kind === DnsNameKind.OWN_VIP ? ports.map(mappedPortText) : []),
+    ...(taskPrefix === '' ? [] : [`tasks ${taskPrefix}-N.${name}`]),
+  ].join(', ');
 }

@@ -27,8 +27,7 @@ export function requireDnsLabel(field: string, what: string, text: string, lengt
     );
 }
 
-function validatePortMap(portMap: readonly MappedPort[]): void {
-  const field = 'spec.endpoint.port_map';
+function validatePortMap(field: string, portMap: readonly MappedPort[]): void {
   requireCount(field, '--port-map', portMap, limits.mappedPortsMax);
   for (const { name, protocol, port, targetPort } of portMap) {
     if (name !== '') requireDnsLabel(field, '--port-map name', name);
@@ -46,23 +45,33 @@ function validatePortMap(portMap: readonly MappedPort[]): void {
   }
 }
 
-function validateDnsName(field: string, { name, kind, taskPrefix, target }: DnsName): void {
+function validateDnsName(
+  field: string,
+  { name, kind, taskPrefix, target, slot, ports }: DnsName,
+): void {
   requireName(field, '--dns-name', name, nameLengthMax);
   requireEnum(field, '--dns-name type', kind, DnsNameKindNames);
   if (kind === DnsNameKind.EXTERNAL) requireName(field, '--dns-name target', target, 253);
   else if (target !== '')
     throw invalid(field, `--dns-name ${name} has a target: use type=external, or omit the target`);
+  validatePortMap(`${field}.ports`, ports);
+  requireRange(field, '--dns-name slot', slot, 0, limits.replicasMax);
+  if (slot > 0 && (kind === DnsNameKind.VIP || kind === DnsNameKind.EXTERNAL))
+    throw invalid(
+      field,
+      `--dns-name ${name} has a slot: use type=own-vip, headless or headless-all`,
+    );
   if (taskPrefix === '') return;
   requireDnsLabel(field, '--dns-name task-prefix', taskPrefix, prefixLengthMax);
-  if (kind !== DnsNameKind.HEADLESS && kind !== DnsNameKind.HEADLESS_ALL)
-    throw invalid(field, `--dns-name ${name} has a task-prefix: use type=headless or headless-all`);
+  if (kind === DnsNameKind.EXTERNAL)
+    throw invalid(field, `--dns-name ${name} has a task-prefix: omit it, or the target`);
 }
 
 /** `isOnNetwork`: the service is on a network of the cluster. */
 export function validateNames({ endpoint, task }: ServiceSpec, isOnNetwork: boolean): void {
   if (task?.domainName) requireName('spec.task.domain_name', '--domainname', task.domainName, 189);
   const { portMap = [], dnsNames = [], mode = EndpointMode.VIP } = endpoint ?? {};
-  validatePortMap(portMap);
+  validatePortMap('spec.endpoint.port_map', portMap);
   const field = 'spec.endpoint.dns_names';
   requireCount(field, '--dns-name', dnsNames, limits.dnsNamesMax);
   for (const [at, one] of dnsNames.entries()) {

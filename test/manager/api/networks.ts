@@ -206,7 +206,8 @@ const refusedServices: readonly (readonly [ServiceSpec, string])[] = [
   [named('a a'), 'INVALID_SPEC: duplicate --dns-name a'],
   [named('a..b'), 'INVALID_SPEC: invalid --dns-name "a..b"'],
   [named('name=a,type=external'), 'INVALID_SPEC: invalid --dns-name target ""'],
-  [named('name=a,task-prefix=a'), 'INVALID_SPEC: --dns-name a has a task-prefix'],
+  [named('name=a,task-prefix=a,target=b'), 'INVALID_SPEC: --dns-name a has a task-prefix'],
+  [named('name=a,type=vip,slot=1'), 'INVALID_SPEC: --dns-name a has a slot'],
   [on([{ network: 'nowhere' }]), "NOT_FOUND: network nowhere not found: see 'tsctl network ls'"],
   [on([{ network: 'ov' }, { network: 'net1' }]), 'INVALID_SPEC: duplicate --network ov'],
   [

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { DnsNameKind } from '#proto';
 import { routeUrl } from '#spec/service/route-url';
+import { dnsNameSummary } from '#spec/service/syntax/names';
 import { routeOptions } from '#spec/service/syntax/route';
 import { convert, object, refusal, service, serviceOf, workload } from '#test/_support/manifests';
 
@@ -21,20 +22,70 @@ test('Services become names and mapped ports of the workloads that they select',
     dnsNames: [
       { name: 'db', kind: DnsNameKind.VIP, taskPrefix: '' },
       { name: 'mail', kind: DnsNameKind.EXTERNAL, target: 'mail.example.com' },
-      { name: 'peers', kind: DnsNameKind.HEADLESS_ALL, taskPrefix: 'db' },
+      {
+        name: 'peers',
+        kind: DnsNameKind.HEADLESS_ALL,
+        taskPrefix: 'db',
+        ports: [{ name: 'gossip', port: 7000, targetPort: 7000 }],
+      },
     ],
-    portMap: [
-      { port: 80, targetPort: 8080 },
-      { name: 'gossip', port: 7000, targetPort: 7000 },
-    ],
+    portMap: [{ port: 80, targetPort: 8080 }],
     sessionAffinitySeconds: 10_800,
   });
   const other = service('admin', {
     selector: { app: 'web' },
     ports: [{ port: 80, targetPort: 81 }],
   });
-  t.regex(refusal([...web, other]), /Service\/web: .* but in Service\/admin to port 81/);
-  t.regex(convert([service('web')]).warnings.join(), /selects no workload/);
+  t.like(serviceOf(convert([...web, other]), 'web')?.endpoint, {
+    dnsNames: [
+      { name: 'admin', kind: DnsNameKind.VIP },
+      { name: 'web', kind: DnsNameKind.OWN_VIP, ports: [{ port: 80, targetPort: 8080 }] },
+    ],
+    portMap: [{ port: 80, targetPort: 81 }],
+  });
+});
+
+test('each Service that selects nothing is named in a warning', (t) => {
+  const { warnings } = convert([service('a'), service('b'), service('c', { selector: null })]);
+  t.deepEqual(
+    warnings.map((one) => /selects no workload.* the name (\w) does not/.exec(one)?.[1]),
+    ['a', 'b', 'c'],
+  );
+});
+
+test('a Service selects one pod by the labels that Kubernetes derives from its index', (t) => {
+  const db = workload('db', { kind: 'StatefulSet', spec: { replicas: 2 } });
+  const job = workload('job', {
+    kind: 'Job',
+    spec: { completionMode: 'Indexed', completions: 3 },
+    pod: { restartPolicy: 'Never', subdomain: 'one' },
+  });
+  const outcome = (selector: object): string => {
+    const { spec, warnings } = convert([db, job, workload('web'), service('one', { selector })]);
+    const names = spec.services.flatMap(({ name, endpoint }) =>
+      (endpoint?.dnsNames ?? []).map((one) => `${name}: ${dnsNameSummary(one)}`),
+    );
+    return [...names, ...warnings].join('\n');
+  };
+  const [name, index] = ['statefulset.kubernetes.io/pod-name', 'apps.kubernetes.io/pod-index'];
+  t.is(outcome({ [name]: 'db-0' }), 'shop_db: own-vip, slot 1, 80:8080/tcp');
+  t.is(outcome({ app: 'db', [index]: '1' }), 'shop_db: own-vip, slot 2, 80:8080/tcp');
+  t.is(
+    outcome({ 'batch.kubernetes.io/job-completion-index': '2' }),
+    'shop_job: own-vip, slot 3, 80:8080/tcp, tasks job-N.one',
+  );
+  t.regex(outcome({ [name]: 'db-2' }), /selects pod 2 of StatefulSet\/db, which does not have/);
+  for (const selector of [
+    { [name]: 'web-0' },
+    { [name]: 'db-01' },
+    { [name]: 'db-0', [index]: '1' },
+    { app: 'web', [index]: '0' },
+  ])
+    t.regex(outcome(selector), /^a\.yaml.* selects no workload/);
+  t.regex(
+    refusal([db, service('one', { selector: { [name]: 'db-0' }, type: 'NodePort' })]),
+    /the Service selects one/,
+  );
 });
 
 test("a job with the labels of a server does not get the server's name", (t) => {

@@ -472,6 +472,40 @@ test('a headless name has the ready tasks, or all, and names them from 0', (t) =
   t.is(world.ask('all'), 'forward');
 });
 
+test('a name for one slot has its own virtual IP and ports, or that task', (t) => {
+  const world = prod();
+  const names = named([
+    'pg',
+    'name=first,slot=1,port=sql=81:5432',
+    'name=third,type=headless-all,slot=3',
+  ]);
+  const nameAddresses = [{ name: 'first', networkId: 'front', address: '10.0.0.7', addressV6: '' }];
+  world.change({
+    services: [service('front', 'db', { address: '10.0.0.2', ...names, nameAddresses })],
+  });
+  t.deepEqual(world.records('first'), ['A 10.0.0.7']);
+  t.deepEqual(world.records('_sql._tcp.first', 'SRV'), [`SRV 81 first${full}`]);
+  t.like(world.ask('_sql._tcp.pg', 'SRV'), missing);
+  t.deepEqual(world.records('third'), ['A 10.0.0.23']);
+  const pointer = (last: number) => world.records(`${last}.0.0.10.in-addr.arpa`, 'PTR');
+  t.deepEqual(
+    [2, 7, 21].flatMap(pointer),
+    ['pg', 'first', '10-0-0-21.pg'].map((name) => `PTR ${name}${full}`),
+  );
+  t.deepEqual(world.records(`10-0-0-21.pg${full}`), ['A 10.0.0.21']);
+});
+
+test('a pod record has the address that it spells', (t) => {
+  const world = prod();
+  for (const ending of ['', '.cluster.local'])
+    t.deepEqual(world.records(`10-0-0-21.prod.pod${ending}`), ['A 10.0.0.21']);
+  t.deepEqual(world.records('fd00--1.prod.pod', 'AAAA'), [
+    'AAAA fd00:0000:0000:0000:0000:0000:0000:0001',
+  ]);
+  for (const name of ['10-0-0-21.dev.pod', '10-0-0.prod.pod', '10-0-0-256.prod.pod'])
+    t.like(world.ask(`${name}.cluster.local`), missing, name);
+});
+
 test('the only task of a service gets the virtual IP if that has other ports', (t) => {
   const world = prod();
   const own = (ports: readonly string[], name: string) => {
