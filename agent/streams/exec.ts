@@ -115,19 +115,28 @@ function firstContainer(view: TaskView | undefined): string {
   throw new ClusterError('FAILED_PRECONDITION', 'the task has no container to attach to');
 }
 
-/** `name` empty = the first running container, init containers last. */
+/** `name` empty = the first running container, init containers last; of a pod, its first container. */
 function runningContainer(view: TaskView | undefined, name: string): string {
   const all = view === undefined ? [] : containersOf(view.task);
   const ordered = [...all.filter((one) => !one.isInit), ...all.filter((one) => one.isInit)];
   const isRunning = (one: string): boolean => view?.containers.get(one)?.phase === 'running';
-  const found = ordered.find((one) => (name === '' || one.name === name) && isRunning(one.name));
+  const wanted = name || (view?.task.spec?.containerRestart && ordered[0]?.name);
+  const found = ordered.find((one) => (!wanted || one.name === wanted) && isRunning(one.name));
   if (view !== undefined && found !== undefined) return containerId(view.task.id, found.name);
   if (name !== '' && all.length > 0 && !all.some((one) => one.name === name))
     throw new ClusterError(
       'NOT_FOUND',
       `the task has no container ${name}: it has ${all.map((one) => one.name).join(', ')}`,
     );
-  throw new ClusterError('FAILED_PRECONDITION', 'the task is no longer running');
+  if (view === undefined || isFinal(view.status.state))
+    throw new ClusterError('FAILED_PRECONDITION', 'the task is no longer running');
+  const running = all.map((one) => one.name).filter(isRunning);
+  throw new ClusterError(
+    'FAILED_PRECONDITION',
+    running.length === 0
+      ? "no container of the task is running at the moment: see 'tsctl service ps'"
+      : `container ${wanted} is not running: try again, or choose ${running.join(' or ')} with --container`,
+  );
 }
 
 /** One program and its client. Input, output and errors each have their own window, so that none delays the others. */

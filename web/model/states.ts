@@ -131,8 +131,16 @@ export function stackState(stack: Stack | undefined, services: readonly State[])
 
 export const hasEnded = (task: Task): boolean => (task.status?.state ?? 0) >= TaskState.COMPLETE;
 
+/** Some of its containers may run, ready or not. */
+export const hasStarted = ({ status }: Task): boolean =>
+  status?.state === TaskState.STARTING || status?.state === TaskState.RUNNING;
+
 export const hasFailed = ({ status }: Task): boolean =>
   status?.state === TaskState.FAILED || status?.state === TaskState.REJECTED;
+
+/** Of its slot, and of the containers inside it. */
+export const restartCountOf = ({ restartCount, status }: Task): number =>
+  restartCount + (status?.localRestarts?.count ?? 0);
 
 /** A task keeps the last state that its node has reported, so that of the node counts too. */
 export function taskState(task: Task, node: Node | undefined): State {
@@ -144,7 +152,7 @@ export function taskState(task: Task, node: Node | undefined): State {
   if (task.desiredState >= TaskState.SHUTDOWN) return state('idle', 'Stopping');
   if (current === TaskState.PENDING && error !== '') return state('warn', name);
   if (current < TaskState.RUNNING)
-    return task.restartCount > 0 ? state('warn', 'Restarting') : state('busy', name);
+    return restartCountOf(task) > 0 ? state('warn', 'Restarting') : state('busy', name);
   if (task.status?.localRestarts?.isStarting === true) return state('warn', 'Restarting');
   if (containers.some(({ health }) => health?.state === HealthState.UNHEALTHY))
     return state('bad', 'Unhealthy');

@@ -10,28 +10,38 @@ import type { AgentRequestRouter } from '../../agent-requests/index.ts';
 import { ownSidecar } from '../../objects/find-guest.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findScope, findTask } from '../../objects/refs.ts';
+import { isRunning as isServing, stateOf } from '../../tasks/task-state.ts';
 
 const streamKind = 'exec';
 
-const isRunning = ({ status, desiredState }: Task): boolean =>
-  status?.state === TaskState.RUNNING && desiredState <= TaskState.RUNNING;
+/** A task is STARTING while its init containers run, and until its checks have passed. */
+const mayHaveContainers = ({ status }: Task): boolean =>
+  status?.state === TaskState.STARTING || status?.state === TaskState.RUNNING;
+
+const isRunning = (task: Task): boolean =>
+  mayHaveContainers(task) && task.desiredState <= TaskState.RUNNING;
 
 /** A global service has one slot per node. */
 const isSameSlot = (a: Task, b: Task): boolean =>
   a.slot === b.slot && (a.slot > 0 || a.nodeId === b.nodeId);
 
 /**
- * Resolves `ref` to a running task: the task itself, the running task in its slot, or any running task of a service.
+ * Resolves `ref` to a running task: the task itself, the running task in its slot, or any running task of a service,
+ * preferably one that is ready.
  * FAILED_PRECONDITION if there is none; other errors as in `findScope`.
  */
 export function runningTask(tx: ReadTransaction, ref: string): Task {
   const { service, task: named } = findScope(tx, ref);
-  if (named !== undefined && (isRunning(named) || named.id.startsWith(ref)))
+  if (named !== undefined && ((isRunning(named) && isServing(named)) || named.id.startsWith(ref)))
     return requireRunning(named);
   const all = [...tx.tasksOfService(service?.id ?? named?.serviceId ?? '')]
     .filter((task) => named === undefined || isSameSlot(task, named))
     .toSorted((a, b) => a.slot - b.slot);
-  const running = all.find(isRunning);
+  const started = all.filter(isRunning);
+  const running =
+    started.find(isServing) ??
+    started.find((one) => stateOf(one) === TaskState.RUNNING) ??
+    started[0];
   if (running !== undefined) return running;
   if (named !== undefined) return requireRunning(named);
   throw new ClusterError(
@@ -42,7 +52,7 @@ export function runningTask(tx: ReadTransaction, ref: string): Task {
 
 function requireRunning(task: Task): Task {
   const { state = TaskState.NEW } = task.status ?? {};
-  if (state === TaskState.RUNNING) return task;
+  if (mayHaveContainers(task)) return task;
   throw new ClusterError(
     'FAILED_PRECONDITION',
     `task ${shortId(task.id)} is not running (${TaskStateNames[state]}): see 'tsctl service ps ${task.serviceName}'`,

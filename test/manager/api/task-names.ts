@@ -80,3 +80,12 @@ test('exec stays on the node that the name gives', async (t) => {
   t.is(findRunning(printed(second)), 'b');
   t.throws(() => findRunning(printed(third)), { message: /^task c is not running/ });
 });
+
+test('exec reaches a task that is not ready yet, but prefers one that is', async (t) => {
+  const status = TaskStatus.create({ state: TaskState.STARTING });
+  const { findRunning } = await withTasks({
+    starting: { ...running, status, slot: 1, nodeId: first },
+    ready: { ...running, slot: 2, nodeId: first },
+  });
+  t.deepEqual(['web.1', 'web'].map(findRunning), ['starting', 'ready']);
+});

@@ -1,13 +1,13 @@
 /** The tasks of a service or a node as a table. */
 import type { ComponentChildren, JSX } from 'preact';
-import { TaskState, reservationsOf } from '#proto';
+import { reservationsOf } from '#proto';
 import type { Task } from '#proto';
 import { stackLabel } from '#spec/stack-label';
 import { can, live } from '../../api/index.ts';
 import { compareNames, cpuText, memoryText } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
 import { newestFirst } from '../../model/slots.ts';
-import { hasEnded, taskReason, taskState } from '../../model/states.ts';
+import { hasEnded, hasStarted, taskReason, taskState } from '../../model/states.ts';
 import { rankOf } from '../../model/tone.ts';
 import type { State } from '../../model/tone.ts';
 import { ActionLink } from '../../ui/action.tsx';
@@ -52,7 +52,7 @@ export function TaskLinks({
         {...(look && { look })}
         href={paths.exec(task.id)}
         verdict={can('task', 'exec', stack)}
-        obstacle={task.status?.state === TaskState.RUNNING ? undefined : 'The task is not running.'}
+        obstacle={hasStarted(task) ? undefined : 'The task is not running.'}
       />
     </>
   );

@@ -3,7 +3,7 @@ import type { Terminal } from '@xterm/xterm';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { hasCode, messageOf } from '#lib';
-import { ControlService, TaskState } from '#proto';
+import { ControlService } from '#proto';
 import type { Task } from '#proto';
 import { splitWords } from '#spec/service/syntax/shell-words';
 import { call, can, useQuery } from '../../api/index.ts';
@@ -14,6 +14,7 @@ import type { State } from '../../model/tone.ts';
 import { Allowed } from '../../ui/allowed.tsx';
 import { NodeLink } from '../../ui/links.tsx';
 import { Page } from '../../ui/page.tsx';
+import { hasStarted } from '../../model/states.ts';
 import { Empty, Loaded, Missing } from '../../ui/states.tsx';
 import { Notice, Status } from '../../ui/status.tsx';
 import { Command, Message } from '../../ui/text.tsx';
@@ -125,7 +126,7 @@ function Shell({ task }: { readonly task: Task }): JSX.Element {
 
 function TerminalPage({ task }: { readonly task: Task }): JSX.Element {
   // A session that has begun stays on the page when its task ends.
-  const [isRunning] = useState(task.status?.state === TaskState.RUNNING);
+  const [isRunning] = useState(hasStarted(task));
   const crumbs = [
     { label: task.serviceName, href: paths.service(task.serviceName) },
     { label: taskTitle(task), href: paths.task(task.id) },
