@@ -321,7 +321,7 @@ export class Reconciler {
     );
     const restarts = metrics.counter(
       'tessera_agent_local_restarts_total',
-      'Restarts of tasks by this node while it had no managers.',
+      'Restarts by this node: of containers inside their task, and of tasks while it had no managers.',
     );
     return {
       aloneAtMs: this.#options.aloneAtMs,

@@ -57,6 +57,8 @@ export {
 } from './task-lease.ts';
 export {
   fullDelayMs,
+  containerRestartCount,
+  hasFailedContainer,
   localRestartsText,
   restartConfigOf,
   stableAfterMs,

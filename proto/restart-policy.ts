@@ -20,7 +20,7 @@ const stableAlwaysMs = 10 * 60_000;
 /** Minimum run time that can count as stable. */
 export const stableAtLeastMs = 60_000;
 
-export function restartConfigOf(spec: TaskSpec | undefined): RestartConfig {
+export function restartConfigOf(spec: Pick<TaskSpec, 'restart'> | undefined): RestartConfig {
   const policy = spec?.restart;
   const delayMs = policy?.delayMs ?? restartDelayMs;
   return {
@@ -44,10 +44,25 @@ export function stableAfterMs(config: RestartConfig, restartCount: number): numb
   return Math.min(stableAlwaysMs, enoughMs);
 }
 
-/** For users, e.g. `restarted 3 times without managers: non-zero exit (1)`; empty if its node has never restarted the task. */
+/** How often containers were restarted inside the task. */
+export const containerRestartCount = (status: TaskStatus | undefined): number =>
+  (status?.containers ?? []).reduce((sum, { restarts }) => sum + (restarts?.count ?? 0), 0);
+
+/** Whether a main container has failed and stays ended, while the task's other containers run on. */
+export const hasFailedContainer = (
+  spec: TaskSpec | undefined,
+  status: TaskStatus | undefined,
+): boolean =>
+  spec?.containerRestart?.condition === RestartCondition.NONE &&
+  status?.containers.some(
+    ({ name, exitCode }) => exitCode && spec.containers.some((one) => one.name === name),
+  ) === true;
+
+/** For users, e.g. `restarted 3 times without managers: non-zero exit (1)`; empty if its node has restarted nothing. */
 export function localRestartsText(status: TaskStatus | undefined): string {
   if (status?.localRestarts === undefined) return '';
   const { count, firstReason, lastReason } = status.localRestarts;
   const first = firstReason === lastReason ? '' : `; at first: ${firstReason}`;
-  return `restarted ${count === 1 ? 'once' : `${count} times`} without managers: ${lastReason}${first}`;
+  const how = containerRestartCount(status) > 0 ? '' : ' without managers';
+  return `restarted ${count === 1 ? 'once' : `${count} times`}${how}: ${lastReason}${first}`;
 }

@@ -103,7 +103,12 @@ export class HealthMonitor {
       this.#watched.set(name, controller);
       const status = task[this.#kind].get(name) ?? startingHealth(this.#host.clock.now());
       const port = Number.parseInt(task.targets[0] ?? '') || portDefault;
-      const mayRecover = this.#kind === 'health' && writtenMountsOf(task.task.spec).length > 0;
+      const { spec } = task.task;
+      // A pod has its startup check for that.
+      const mayRecover =
+        this.#kind === 'health' &&
+        spec?.containerRestart === undefined &&
+        writtenMountsOf(spec).length > 0;
       const { startedAtMs } = health ?? status;
       const common = { container, network: task.network, port, startedAtMs };
       const checks = [
@@ -237,7 +242,11 @@ export class HealthMonitor {
     const late = `no result after ${timeoutMs / 1_000} s`;
     try {
       if (test.kind !== 'command') {
-        const reason = await probe?.check({ ...test, port: test.port || port }, timeoutMs);
+        const reason = await probe?.check(
+          { ...test, port: test.port || port },
+          timeoutMs,
+          plan.usesTaskAddress,
+        );
         return reason === undefined ? 'passed' : failed(reason);
       }
       const request = { args: test.args, timeoutMs, outputBytesMax: outputMax };

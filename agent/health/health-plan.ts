@@ -9,9 +9,10 @@ export interface HttpTest {
   readonly kind: 'http';
   readonly port: number;
   readonly path: string;
-  /** The labels of older containers lack these two. */
+  /** The labels of older containers lack these. */
   readonly isHttps?: boolean;
   readonly headers?: readonly string[];
+  readonly followsRedirects?: boolean;
 }
 
 export type HealthTest =
@@ -41,6 +42,8 @@ export interface HealthPlan extends HealthTimes {
   readonly initialDelayMs?: number;
   /** Passed checks in a row that make a container ready; default 1. */
   readonly successes?: number;
+  /** A network check connects only to the task's own address. */
+  readonly usesTaskAddress?: boolean;
 }
 
 /** A startup check has no status of its own: it is the first part of the health check. */
@@ -49,6 +52,7 @@ type PlanKind = CheckKind | 'startup';
 const thresholdsOf = (spec: HealthCheck | undefined): Partial<HealthPlan> => ({
   ...(spec?.initialDelayMs ? { initialDelayMs: spec.initialDelayMs } : {}),
   ...(spec?.successes ? { successes: spec.successes } : {}),
+  ...(spec?.usesTaskAddress ? { usesTaskAddress: true } : {}),
 });
 
 const defaults: HealthTimes = {

@@ -13,11 +13,32 @@ const headerBytesMax = 65_536;
 /** The start of an answer that decides a check. */
 export const statusLength = 'HTTP/1.1 200'.length;
 
-/** Why the check failed; undefined for a status from 200 to 399. */
-export function checkHttp(connection: Duplex, test: HttpTest): Promise<string | undefined> {
-  const { promise, resolve } = Promise.withResolvers<string | undefined>();
+/** Why the check failed, or the request that a redirect asks for; undefined for another status from 200 to 399. */
+export type HttpResult = string | HttpTest | undefined;
+
+const redirects: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+
+/** Undefined if the redirect leads to another host. */
+function redirected(test: HttpTest, host: string, location = ''): HttpTest | undefined {
+  const from = `${test.isHttps ? 'https' : 'http'}://${host}:${test.port}${test.path}`;
+  const to = location === '' ? null : URL.parse(location, from);
+  if (to?.hostname !== host || !/^https?:$/.test(to.protocol)) return undefined;
+  const isHttps = to.protocol === 'https:';
+  const port = Number(to.port) || (isHttps ? 443 : 80);
+  return { ...test, isHttps, port, path: to.pathname + to.search };
+}
+
+/** `address`: what the Host header names by default. */
+export function checkHttp(
+  connection: Duplex,
+  test: HttpTest,
+  address = 'localhost',
+): Promise<HttpResult> {
+  const { promise, resolve } = Promise.withResolvers<HttpResult>();
+  const own = isIP(address) === 6 ? `[${address}]` : address;
+  const passed = test.followsRedirects ? /^HTTP\/1\.[01] 2\d\d/ : /^HTTP\/1\.[01] [23]\d\d/;
   const headers = new Map([
-    ['host', `Host: localhost:${test.port}`],
+    ['host', `Host: ${own}:${test.port}`],
     ['user-agent', 'User-Agent: tessera'],
     ['accept', 'Accept: */*'],
     ['connection', 'Connection: close'],
@@ -40,11 +61,13 @@ export function checkHttp(connection: Duplex, test: HttpTest): Promise<string | 
   socket.on('data', (bytes: Buffer) => {
     start += bytes.toString('latin1', 0, 200 - start.length);
     // A script behind netcat may send nothing but the status line.
-    if (/^HTTP\/1\.[01] [23]\d\d/.test(start)) resolve(undefined);
+    if (passed.test(start)) resolve(undefined);
   });
   let failure: (() => void) | undefined;
   request.on('response', (response) => {
     const { httpVersion, statusCode = 0, statusMessage } = response;
+    if (test.followsRedirects && redirects.has(statusCode))
+      return resolve(redirected(test, own, response.headers.location));
     if (statusCode >= 200 && statusCode < 400) return resolve(undefined);
     let body = '';
     failure = () => {

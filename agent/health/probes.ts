@@ -6,7 +6,7 @@ export type NetworkTest = Exclude<HealthTest, { readonly kind: 'command' }>;
 
 export interface NetworkProbe {
   /** Why the check failed; undefined if it passed. One at a time. Rejects if the host cannot run it. */
-  check(test: NetworkTest, timeoutMs: Ms): Promise<string | undefined>;
+  check(test: NetworkTest, timeoutMs: Ms, usesTaskAddress?: boolean): Promise<string | undefined>;
   /** Cancels a check in progress. */
   close(): void;
 }

@@ -45,11 +45,12 @@ export class Relay {
   /**
    * Undefined if nothing accepts the connection. Destroy it before the next call. Stays pending if the relay ends.
    * `peekLength`: the answer starts with this much text. A reader that needs no more costs no process.
+   * `isOwnOnly`: the loopback addresses are not tried.
    */
-  connect(port: number, peekLength = 0): Promise<Duplex | undefined> {
+  connect(port: number, peekLength = 0, isOwnOnly = false): Promise<Duplex | undefined> {
     // Random, so that the server cannot send it. What precedes it is left from the last connection.
     const mark = randomUUID();
-    this.#child.stdin.write(`open ${port} ${mark}\n`);
+    this.#child.stdin.write(`${isOwnOnly ? 'own' : 'open'} ${port} ${mark}\n`);
     let tail = '';
     return new Promise((resolve) => {
       this.#onBytes = (bytes) => {

@@ -4,10 +4,11 @@
 trap '' PIPE
 while read -r command first second; do
   case $command in
-  # PORT MARK: prints MARK and + if connected, or MARK and - if not.
-  open)
-    mark=$second result=-
-    for address in 127.0.0.1 "$1" ::1; do
+  # PORT MARK: prints MARK and + if connected, or MARK and - if not. `own` tries only the task's address.
+  open | own)
+    mark=$second result=- addresses=(127.0.0.1 "$1" ::1)
+    [ "$command" = own ] && addresses=("$1")
+    for address in "${addresses[@]}"; do
       [ -n "$address" ] && exec 3<>"/dev/tcp/$address/$first" && result=+ && break
     done
     printf %s "$mark$result"

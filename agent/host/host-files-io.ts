@@ -1,5 +1,5 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
+import { chmodSync, closeSync, mkdirSync, openSync, readSync, writeFileSync } from 'node:fs';
+import { chmod, lstat, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, silentLogger } from '#lib';
 import type { Logger } from '#lib';
@@ -40,6 +40,8 @@ export function hostFiles(
   const tasksPath = join(directory, 'tasks');
   const taskPath = (taskId: string): string => join(tasksPath, safeName(taskId));
   const volumePath = (name: string): string => join(volumesPath, safeName(name));
+  const messagePath = (taskId: string, name: string): string =>
+    join(taskPath(taskId), `${safeName(name)}.message`);
   const clusterPath = join(volumesPath, clusterName);
   const mounts = taskMounts(taskPath, join(dirname(payloadDirectory), 'subpaths'));
   void deleteRemoved(volumesPath, log);
@@ -67,6 +69,8 @@ export function hostFiles(
           files.resolverPath,
           resolverText(request.gateways, request.dns, hostResolverText()),
         );
+        // Whatever the daemon's umask is.
+        for (const file of Object.values(files)) chmodSync(file, 0o644);
         const socketPath = request.hasSocket ? await sockets?.open(request.taskId) : undefined;
         return {
           ...files,
@@ -74,6 +78,16 @@ export function hostFiles(
           payloadPaths: await payloads.write(request.taskId, request.payloads),
         };
       }),
+
+    prepareMessage: (taskId, containerName) =>
+      asRuntimeError(async () => {
+        const path = messagePath(taskId, containerName);
+        await writeFile(path, '');
+        await chmod(path, 0o666);
+        return path;
+      }),
+
+    readMessage: (taskId, containerName) => readStart(messagePath(taskId, containerName)),
 
     volume: (name) =>
       asRuntimeError(() =>
@@ -127,6 +141,23 @@ export function hostFiles(
 
     listTasks: () => asRuntimeError(() => namesIn(tasksPath)),
   };
+}
+
+const messageBytesMax = 512;
+
+/** A container decides how large the file is. */
+function readStart(path: string): string {
+  try {
+    const file = openSync(path, 'r');
+    try {
+      const bytes = Buffer.alloc(messageBytesMax);
+      return bytes.toString('utf8', 0, readSync(file, bytes)).trim();
+    } finally {
+      closeSync(file);
+    }
+  } catch {
+    return '';
+  }
 }
 
 /** Ascending; empty if the directory does not exist. */

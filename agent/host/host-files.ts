@@ -38,6 +38,10 @@ export interface HostFiles {
   readonly mounts: TaskMounts;
   /** Writes /etc/hosts, /etc/hostname, /etc/resolv.conf, secrets and configs of a task. */
   prepareTask(request: TaskFilesRequest): Promise<TaskFiles>;
+  /** Creates an empty file for a container's termination message, which every user may write. After `prepareTask`. */
+  prepareMessage(taskId: string, containerName: string): Promise<string>;
+  /** The start of that file; empty if it cannot be read. */
+  readMessage(taskId: string, containerName: string): string;
   /** The directory of a named volume, created if it does not exist. It outlives all tasks. */
   volume(name: string): Promise<string>;
   /** Removes a named volume, which need not exist. Its data is deleted in the background. */

@@ -9,6 +9,8 @@ import type { LogRecord, Runtime } from '../runtime/port.ts';
 const signOfLifeMs: Ms = 5_000;
 
 export interface LogSearchOptions {
+  /** Whether a container that has ended may start again, so that `follow` goes on. */
+  readonly mayRestart?: (containerId: string) => boolean;
   readonly runtime: Pick<Runtime, 'logs'>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -30,8 +32,8 @@ export class LogSearch {
 
   /** As `Runtime.logs`, with `until` and `grep`. */
   lines(id: string, options: LogOptions): AsyncIterable<LogRecord> {
-    const { runtime, signal } = this.#options;
-    if (!hasLogFilter(options)) return runtime.logs(id, options, signal);
+    const { runtime, signal, mayRestart = () => false } = this.#options;
+    if (!hasLogFilter(options)) return runtime.logs(id, options, signal, () => mayRestart(id));
     const { tail = 0 } = options;
     return tail === 0 ? this.#matching(id, options) : this.#lastMatching(id, options, tail);
   }
@@ -59,10 +61,10 @@ export class LogSearch {
 
   /** The first record of a long line decides for all of it. */
   async *#matching(id: string, options: LogOptions): AsyncGenerator<LogRecord> {
-    const { runtime, signal, matches } = this.#options;
+    const { runtime, signal, matches, mayRestart = () => false } = this.#options;
     const untilMs = options.untilMs || Infinity;
     const longLines = new Map<LogStream, boolean>();
-    for await (const record of runtime.logs(id, options, signal)) {
+    for await (const record of runtime.logs(id, options, signal, () => mayRestart(id))) {
       if (record.atMs >= untilMs) return;
       if (this.#pacer.isLate()) await this.pause();
       const isTaken = longLines.get(record.stream) ?? matches(record.line);

@@ -26,18 +26,22 @@ export async function streamLogs(request: WorkLogs, context: RequestContext): Pr
   const options = request.options ?? LogOptions.create();
   const keyOf = (one: LogPosition): string => containerId(one.taskId, one.containerName);
   const positions = Map.groupBy(options.positions, keyOf);
+  const wanted = new Set(request.taskIds);
+  const views = context.tasks.filter(({ task }) => wanted.has(task.id));
+  const current = new Map(views.flatMap((view) => containerIdsOf(view).map((id) => [id, view])));
   const reading: Reading = {
     ...context,
     search: new LogSearch({
       ...context,
+      mayRestart: (id) => {
+        const view = current.get(id);
+        return view?.task.spec?.containerRestart !== undefined && mayStart(view);
+      },
       matches: await compileLogFilter(options),
       onBusy: () => sendUp(context, { kind: 'log', log: LogChunk.create() }),
     }),
     optionsFor: (id) => ({ ...options, positions: positions.get(id) ?? [] }),
   };
-  const wanted = new Set(request.taskIds);
-  const views = context.tasks.filter(({ task }) => wanted.has(task.id));
-  const current = new Map(views.flatMap((view) => containerIdsOf(view).map((id) => [id, view])));
   // The managers may have removed a task since they sent the request.
   const kept = [...(context.runtime.logStore?.kept.keys() ?? [])];
   const ids = new Set([...current.keys(), ...kept.filter((id) => wanted.has(namesIn(id).taskId))]);

@@ -296,6 +296,12 @@ export interface Runtime {
    * with the same id. Returns a function to unsubscribe.
    */
   onExit(handler: (state: ContainerState) => void): () => void;
-  logs(id: string, options: LogOptions, signal: AbortSignal): AsyncIterable<LogRecord>;
+  /** `follow` ends with the container, or later, once `mayRestart` is false. */
+  logs(
+    id: string,
+    options: LogOptions,
+    signal: AbortSignal,
+    mayRestart?: () => boolean,
+  ): AsyncIterable<LogRecord>;
   removeLogs(id: string): Promise<void>;
 }

@@ -64,3 +64,12 @@ export function startAttemptOf({ labels }: Pick<ContainerState, 'labels'>): numb
 export function startAttemptLabels(attempt: number): Labels {
   return attempt > 1 ? { [attemptLabel]: String(attempt) } : {};
 }
+
+const restartLabel = 'tessera.restart.count';
+
+/** How many earlier containers of this name the task has restarted. */
+export const restartCountOf = ({ labels }: Pick<ContainerState, 'labels'>): number =>
+  Number(labels[restartLabel]) || 0;
+
+export const restartCountLabels = (count: number): Labels =>
+  count > 0 ? { [restartLabel]: String(count) } : {};

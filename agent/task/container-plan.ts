@@ -5,7 +5,8 @@ import { MountKind, SecurityOptions, filesOf, isContent } from '#proto';
 import { healthLabels, healthPlan, readinessPlan } from '../health/health-plan.ts';
 import type { TaskFiles } from '../host/host-files.ts';
 import type { ContainerMount, ContainerPlan, ImageConfig } from '../runtime/port.ts';
-import { startAttemptLabels, stopPolicy, stopPolicyLabels } from './container-labels.ts';
+import { restartCountLabels, startAttemptLabels } from './container-labels.ts';
+import { stopPolicy, stopPolicyLabels } from './container-labels.ts';
 import { resourceEnv, resourceLabels } from './generic-resources.ts';
 import type { HeldResources } from './generic-resources.ts';
 import { containerId, containersOf, specKeyOf, userOf } from './task-spec.ts';
@@ -23,6 +24,10 @@ export interface ContainerPlanInput {
   readonly networkNamespacePath: string;
   /** 1, or more when earlier starts were interrupted. */
   readonly attempt: number;
+  /** How often the task has restarted this container; default 0. */
+  readonly restartCount?: number;
+  /** The host's file for the container's termination message, if it has one. */
+  readonly messagePath?: string | undefined;
   /** Named host resources allocated to the task. */
   readonly held: HeldResources;
 }
@@ -129,6 +134,7 @@ function labelsOf(input: ContainerPlanInput): Record<string, string> {
     'tessera.node.id': task.nodeId,
     ...stopPolicyLabels(stopPolicy(container.spec, image), container.isSidecar),
     ...startAttemptLabels(attempt),
+    ...restartCountLabels(input.restartCount ?? 0),
     ...resourceLabels(held),
     ...(container.isInit && !container.isSidecar ? {} : checkLabels(container.spec, image)),
   };
@@ -148,7 +154,7 @@ const isReserved = (key: string): boolean =>
 
 /** The task's three files first, then the user's mounts from short to long targets, so that none hides another. */
 function mountsOf(input: ContainerPlanInput): readonly ContainerMount[] {
-  const { files, container, image } = input;
+  const { files, container, image, messagePath } = input;
   const requested = [
     ...container.spec.mounts.map((mount) => mountOf(input, mount)),
     ...socketMountsOf(input),
@@ -160,10 +166,13 @@ function mountsOf(input: ContainerPlanInput): readonly ContainerMount[] {
   const anonymous = image.volumes
     .filter((target) => !taken.has(target))
     .map((target) => bind(volumeOf(input, target), target, false));
+  // As in Kubernetes, where /etc/hosts stays writable.
+  const isSealed = container.spec.isReadOnly && input.task.spec?.containerRestart !== undefined;
   const own = [
     bind(files.hostsPath, '/etc/hosts', false),
-    bind(files.hostnamePath, '/etc/hostname', false),
-    bind(files.resolverPath, '/etc/resolv.conf', false),
+    bind(files.hostnamePath, '/etc/hostname', isSealed),
+    bind(files.resolverPath, '/etc/resolv.conf', isSealed),
+    ...(messagePath ? [bind(messagePath, container.spec.terminationMessagePath, false)] : []),
   ].filter(({ target }) => !taken.has(target));
   const users = [...requested, ...anonymous, ...payloads].toSorted(
     (a, b) => a.target.length - b.target.length,

@@ -12,6 +12,7 @@ import { closedRouteOf } from './route-ports.ts';
 import { taskStats } from './task-stats.ts';
 import { releaseLogs } from './release-logs.ts';
 import { containerPlan, hostnameOf, volumeNeeds } from './container-plan.ts';
+import { restartsOf } from './container-restart.ts';
 import { contentOf, payloadFilesOf, withPayloadVariables } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
 import { postStartMs, runPostStart, runPreStop } from './run-hooks.ts';
@@ -91,13 +92,13 @@ export async function executeStep(
       return runPostStart(host, record, step.container, signal);
     case 'pre-stop':
       await resolveSpec(host, record);
-      return runPreStop(host, record, step.containers, signal);
+      return runPreStop(host, record, step, signal);
     case 'ports':
       return setPorts(host, record, step, signal);
     case 'look':
       return checkPorts(host, record, step.reason);
     case 'signal':
-      return sendSignals(host, record, step.signals, signal);
+      return sendSignals(host, record, step, signal);
     case 'remove': {
       const id = containerId(taskId, step.containerName);
       await host.containerCalls.run('normal', signal, () => host.runtime.remove(id, signal));
@@ -225,6 +226,7 @@ async function prepareVolumes(
     const path = await volumePath(host, record, need, signal);
     if (need.content !== undefined)
       await host.runtime.fillVolume({ ...need.content, path }, signal);
+    if (isOpenedToAll(record, need)) await host.files.mounts.openToAll(path);
     prepared.push({ need, path, source: await withFiles(host, record, need, path, signal) });
     signal.throwIfAborted();
   }
@@ -240,6 +242,12 @@ async function prepareVolumes(
     record.volumes.set(need.key, hasSubpath ? host.files.mounts.pinPath(id, need.key) : source);
   }
 }
+
+/** Not once containers have started: they may have chosen another mode. */
+const isOpenedToAll = (record: TaskRecord, { mount, source }: VolumeNeed): boolean =>
+  mount?.isOpenToAll === true &&
+  mayCreateVolumes(record) &&
+  record.task.volumes.some((one) => one.name === source && Object.keys(one.options).length === 0);
 
 /** Paths of the host and mounted storage are not Tessera's to change. */
 function isGivenToGroup({ volumes }: Task, { kind, source, mount }: VolumeNeed): boolean {
@@ -372,6 +380,9 @@ async function create(
     files,
     networkNamespacePath: network.namespacePath,
     attempt: record.attempts.get(container.name) ?? 1,
+    restartCount: restartsOf(record.status, container.name).count,
+    messagePath:
+      spec.terminationMessagePath && (await host.files.prepareMessage(task.id, container.name)),
     held: record.held,
   });
   await host.containerCalls.run('normal', signal, () => host.runtime.create(plan, signal));
@@ -414,15 +425,15 @@ async function start(
 async function sendSignals(
   host: TaskHost,
   record: TaskRecord,
-  signals: readonly { readonly containerName: string; readonly signal: string }[],
+  { signals, isSingle }: Extract<HostStep, { readonly kind: 'signal' }>,
   abort: AbortSignal,
 ): Promise<void> {
+  const { signalledAtMs, killedAtMs } = isSingle ? record.singleStops : record;
   for (const { containerName, signal } of signals) {
     const id = containerId(record.task.id, containerName);
     await host.signalCalls.run('urgent', abort, () => host.runtime.kill(id, signal, abort));
     const now = host.clock.monotonic();
-    if (!record.signalledAtMs.has(containerName)) record.signalledAtMs.set(containerName, now);
-    else record.killedAtMs.set(containerName, now);
+    (signalledAtMs.has(containerName) ? killedAtMs : signalledAtMs).set(containerName, now);
     if (signal === 'SIGKILL') host.relistSoon(1_000);
   }
 }

@@ -3,7 +3,7 @@
  * always; if the managers have not replaced it, it then starts again with the same id, addresses and logs. Pure.
  */
 import type { Ms } from '#lib';
-import { fullDelayMs, restartConfigOf, stableAfterMs } from '#proto';
+import { containerRestartCount, fullDelayMs, restartConfigOf, stableAfterMs } from '#proto';
 import { LocalRestarts, MountKind, RestartCondition, TaskState, TaskStatus } from '#proto';
 import type { RestartConfig, Task } from '#proto';
 import type { Step } from './steps.ts';
@@ -69,19 +69,25 @@ function streakOf({ task, status, ranMs }: TaskView, config: RestartConfig): num
 }
 
 function restartedStatus(ended: TaskStatus, streak: number): TaskStatus {
-  const before = ended.localRestarts ?? LocalRestarts.create();
-  const reason = ended.error.slice(0, reasonLengthMax) || 'exited with code 0';
   return TaskStatus.create({
     state: TaskState.STARTING,
     message: 'restarting',
     runningAtMs: ended.runningAtMs,
-    localRestarts: LocalRestarts.create({
-      count: before.count + 1,
-      firstReason: before.firstReason || reason,
-      lastReason: reason,
-      endedAtMs: [...before.endedAtMs, ended.changedAtMs].slice(-endsMax),
-      streak,
-    }),
+    localRestarts: countRestart(ended, streak),
+  });
+}
+
+/** Adds a restart, whose reason and time are those of the status. */
+export function countRestart(ended: TaskStatus, streak: number): LocalRestarts {
+  const before = ended.localRestarts ?? LocalRestarts.create();
+  const reason = ended.error.slice(0, reasonLengthMax) || 'exited with code 0';
+  return LocalRestarts.create({
+    count: before.count + 1,
+    firstReason: before.firstReason || reason,
+    lastReason: reason,
+    endedAtMs: [...before.endedAtMs, ended.changedAtMs].slice(-endsMax),
+    streak,
+    ranMs: before.ranMs,
   });
 }
 
@@ -105,6 +111,6 @@ export function reportedStatus(status: TaskStatus): TaskStatus {
  * for it to stop before they start the next one, which may use the same files.
  */
 export const isOverdue = ({ status, isDropped, containers }: TaskView): boolean =>
-  status.localRestarts !== undefined &&
+  (status.localRestarts?.count ?? 0) > containerRestartCount(status) &&
   (isFinal(status.state) || isDropped) &&
   containers.values().some(({ phase }) => phase === 'running' || phase === 'created');

@@ -7,18 +7,19 @@
 import type { ErrorCode } from '#lib';
 import { ClusterError, messageOf } from '#lib';
 import { HealthState, TaskState } from '#proto';
-import { hasHealthCheck } from '../health/health-plan.ts';
 import { healthProblem } from '../health/health-text.ts';
 import type { ContainerState } from '../runtime/port.ts';
-import { startAttemptOf, startAttemptsMax, stopPolicy, stopPolicyOf } from './container-labels.ts';
-import type { StopPolicy } from './container-labels.ts';
+import { startAttemptOf, startAttemptsMax } from './container-labels.ts';
 import { volumeNeeds } from './container-plan.ts';
+import { isRestarting, outcomeOf, restartSteps, restartsOf } from './container-restart.ts';
 import { postStart, preStop } from './hooks.ts';
 import { restartStep } from './local-restart.ts';
-import { isRunning, needsStopSignal, runningText, setPorts } from './port-steps.ts';
+import { hasOpenCheck, isRunning, needsStopSignal, runningText, setPorts } from './port-steps.ts';
 import { listenFailure, waitForConnections, waitForListeners, waitForRules } from './port-steps.ts';
+import { waitForWithdrawal } from './port-steps.ts';
 import { exitText, withState } from './status.ts';
-import type { ContainerSignal, HostStep, Step } from './steps.ts';
+import type { HostStep, Step } from './steps.ts';
+import { stopContainers } from './stop-signals.ts';
 import type { TaskView } from './task-record.ts';
 import { containersOf, isFinal, goalOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
@@ -36,10 +37,15 @@ export function nextStep(view: TaskView, nowMs: number): Step {
   if (view.isolationError !== '') return failStep(view, view.isolationError, nowMs);
   if (view.status.state < TaskState.STARTING) return prepareStep(view, nowMs);
   const step = leaseStep(view, nowMs) ?? runStep(view, nowMs);
-  const isWatched = step.kind === 'idle' && Number.isFinite(view.leasedUntilMs);
-  return isWatched && nowMs < view.leasedUntilMs
-    ? { kind: 'wait', untilMs: view.leasedUntilMs }
-    : step;
+  const isWatched = Number.isFinite(view.leasedUntilMs) && nowMs < view.leasedUntilMs;
+  return isWatched ? firstOf([step, { kind: 'wait', untilMs: view.leasedUntilMs }]) : step;
+}
+
+/** The first step that does something; otherwise the shortest wait. */
+function firstOf(steps: readonly Step[]): Step {
+  const found = steps.find(({ kind }) => kind !== 'idle' && kind !== 'wait');
+  const untilMs = Math.min(...steps.map((one) => (one.kind === 'wait' ? one.untilMs : Infinity)));
+  return found ?? (untilMs === Infinity ? idle : { kind: 'wait', untilMs });
 }
 
 /** An at-most-one task is stopped when this host has been cut off for too long, and is not started while that lasts. */
@@ -129,6 +135,7 @@ function interruptedStart(
 
 function runStep(view: TaskView, nowMs: number): Step {
   const containers = containersOf(view.task);
+  if (view.task.spec?.containerRestart !== undefined) return oneByOneStep(view, containers, nowMs);
   // Checked before exits, which the stop signal may have caused.
   const unhealthy = unhealthyStep(view, nowMs) ?? notListeningStep(view, nowMs);
   if (unhealthy !== undefined) return unhealthy;
@@ -137,6 +144,24 @@ function runStep(view: TaskView, nowMs: number): Step {
   if (view.hookError !== '') return failStep(view, view.hookError, nowMs);
   if (view.status.state < TaskState.RUNNING) return startStep(view, containers, nowMs);
   return runningStep(view, containers);
+}
+
+/** For a task whose containers are restarted, or stay ended, one by one. */
+function oneByOneStep(view: TaskView, containers: readonly TaskContainer[], nowMs: number): Step {
+  const outcome = outcomeOf(view);
+  if (outcome === '')
+    return { kind: 'status', status: withState(view, TaskState.COMPLETE, 'finished') };
+  if (outcome !== undefined) return failStep(view, outcome, nowMs);
+  const own = restartSteps(view, nowMs, () => nextPreparation(view, containers));
+  if (view.status.state < TaskState.RUNNING)
+    return firstOf([...own, startStep(view, containers, nowMs)]);
+  const isGone = containers.some(({ name, isInit }) => {
+    return !isInit && !hasStarted(view.containers.get(name));
+  });
+  if (isGone && own.length === 0) return runningStep(view, containers);
+  const isServing = isReady(view) && own.length === 0 && !isRestarting(view.status);
+  const ports = setPorts(view, isServing, !isServing) ?? idle;
+  return firstOf([ports, ...own]);
 }
 
 /** A sidecar fails if it exits on its own while others need it, and stays failed once they are stopped because of that. */
@@ -163,9 +188,9 @@ function startStep(view: TaskView, containers: readonly TaskContainer[], nowMs: 
       return nextPreparation(view, containers) ?? { kind: 'start', container };
     const hooks = isRunning(state) ? postStart(view, container) : undefined;
     if (hooks !== undefined) return hooks;
-    if (container.isInit && state.phase === 'running' && !isReadySidecar(view, container, state))
-      return idle;
+    if (container.isInit && !letsOthersStart(view, container, state)) return idle;
   }
+  if (isRestarting(view.status) || view.failedHooks.size > 0) return idle;
   const unchecked = [...view.containers.values()].filter((state) => hasOpenCheck(view, state));
   if (unchecked.some(isRunning)) return idle;
   // It exited before it could accept connections.
@@ -202,39 +227,30 @@ function notListeningStep(view: TaskView, nowMs: number): Step | undefined {
     : step;
 }
 
-/** Maximum time an unhealthy task waits for other hosts to stop routing connections to it. */
-export const withdrawTimeoutMs = 2_000;
-const withdrawPauseMs = 50;
-
 function unhealthyStep(view: TaskView, nowMs: number): Step | undefined {
   const health = [...view.health.values()].find(({ state }) => state === HealthState.UNHEALTHY);
   if (health === undefined) return undefined;
   const closing = setPorts(view, false, true);
   if (closing !== undefined) return closing;
-  const isWithdrawn = !view.isRouted || nowMs >= view.unhealthyAtMs + withdrawTimeoutMs;
-  if (!isWithdrawn && needsStopSignal(view))
-    return { kind: 'wait', untilMs: nowMs + withdrawPauseMs };
-  return failStep(view, healthProblem(health), nowMs);
+  const waiting = needsStopSignal(view) ? waitForWithdrawal(view, nowMs) : undefined;
+  return waiting ?? failStep(view, healthProblem(health), nowMs);
 }
 
-/** The containers after a sidecar start once it has passed its checks. */
-const isReadySidecar = (
+/** The containers after an init container start once it has completed; after a sidecar, once it has passed its checks. */
+function letsOthersStart(
   view: TaskView,
-  { isSidecar }: TaskContainer,
+  { name, isSidecar }: TaskContainer,
   state: ContainerState,
-): boolean => isSidecar && !hasOpenCheck(view, state);
+): boolean {
+  if (!isRunning(state)) return !restartsOf(view.status, name).isPending;
+  if (!isSidecar || view.failedHooks.has(name)) return false;
+  // In a pod, a sidecar's readiness may depend on the containers after it.
+  const isPod = view.task.spec?.containerRestart !== undefined;
+  return !hasOpenCheck(view, state, isPod ? ['startup'] : undefined);
+}
 
 const isComplete = ({ containers: states }: TaskView, all: readonly TaskContainer[]): boolean =>
   all.every(({ name, isInit }) => isInit || states.get(name)?.phase === 'exited');
-
-/** Whether it has a check that has not passed yet. */
-const hasOpenCheck = (view: TaskView, state: ContainerState): boolean =>
-  (['startup', 'health', 'readiness'] as const).some(
-    (kind) =>
-      hasHealthCheck(state.labels, kind) &&
-      view[kind === 'startup' ? 'health' : kind].get(state.containerName)?.state !==
-        HealthState.HEALTHY,
-  );
 
 /** True until too many readiness checks have failed in a row. */
 const isReady = ({ readiness }: TaskView): boolean =>
@@ -256,59 +272,6 @@ function stopStep(view: TaskView, nowMs: number): Step {
   if (stopping !== undefined) return stopping;
   const status = withState(view, TaskState.SHUTDOWN, 'shutdown', view.hookError);
   return { kind: 'status', status };
-}
-
-/** The minimum grace period that a container keeps, even if its `pre_stop` commands used it all. */
-const graceMinMs = 2_000;
-/** Delay between two SIGKILLs of a container that does not exit. */
-export const killAgainMs = 10_000;
-
-/** Signals and waits; undefined when no container of the task is running. */
-function stopContainers(view: TaskView, nowMs: number): Step | undefined {
-  const signals: ContainerSignal[] = [];
-  let wakeAtMs = Number.POSITIVE_INFINITY;
-  for (const state of stoppedFirst(view)) {
-    const due = nextSignal(view, state, nowMs);
-    if (typeof due === 'number') wakeAtMs = Math.min(wakeAtMs, due);
-    else signals.push(due);
-  }
-  if (signals.length > 0) return { kind: 'signal', signals };
-  return Number.isFinite(wakeAtMs) ? { kind: 'wait', untilMs: wakeAtMs } : undefined;
-}
-
-/** Sidecars keep running until the other containers have exited. */
-function stoppedFirst(view: TaskView): readonly ContainerState[] {
-  const running = [...view.containers.values()].filter(isRunning);
-  const sidecars = new Set(
-    containersOf(view.task).flatMap(({ name, isSidecar }) => (isSidecar ? [name] : [])),
-  );
-  const others = running.filter(({ containerName }) => !sidecars.has(containerName));
-  return others.length > 0 ? others : running;
-}
-
-/** The signal that a running container gets now, or when it gets the next one. */
-function nextSignal(
-  view: TaskView,
-  state: ContainerState,
-  nowMs: number,
-): ContainerSignal | number {
-  const { containerName } = state;
-  const signalledAtMs = view.signalledAtMs.get(containerName);
-  const stop = stopPolicyFor(view, state);
-  if (signalledAtMs === undefined) return { containerName, signal: stop.signal };
-  const killedAtMs = view.killedAtMs.get(containerName);
-  const leftMs = stop.graceMs - (view.preStopMs?.get(containerName) ?? 0);
-  const graceMs = Math.max(leftMs, Math.min(stop.graceMs, graceMinMs));
-  const killAtMs = killedAtMs === undefined ? signalledAtMs + graceMs : killedAtMs + killAgainMs;
-  return nowMs >= killAtMs ? { containerName, signal: 'SIGKILL' } : killAtMs;
-}
-
-/** As resolved when the container was created; otherwise from the spec. */
-function stopPolicyFor(view: TaskView, state: ContainerState): StopPolicy {
-  const stored = stopPolicyOf(state.labels);
-  if (stored !== undefined) return stored;
-  const container = containersOf(view.task).find(({ name }) => name === state.containerName);
-  return stopPolicy(container?.spec, container && view.images.get(container.spec.image));
 }
 
 /* COMPLETE and above: release what the task holds. Its files stay until the managers drop it. */

@@ -3,6 +3,9 @@
  * It gets its stop signal once its server has accepted all pending connections. Pure.
  */
 import type { Ms } from '#lib';
+import { HealthState } from '#proto';
+import { hasHealthCheck } from '../health/health-plan.ts';
+import type { CheckKind } from '../health/health-plan.ts';
 import type { ContainerState } from '../runtime/port.ts';
 import {
   closedRouteText,
@@ -102,4 +105,26 @@ export function setPorts(view: TaskView, areOpen: boolean, isStopping = false): 
   if (network === undefined || network.ports.length === 0 || network.arePortsOpen === areOpen)
     return undefined;
   return { kind: 'ports', areOpen, isStopping };
+}
+
+/** Whether it has a check that has not passed yet. */
+export const hasOpenCheck = (
+  view: TaskView,
+  state: ContainerState,
+  kinds: readonly (CheckKind | 'startup')[] = ['startup', 'health', 'readiness'],
+): boolean =>
+  kinds.some(
+    (kind) =>
+      hasHealthCheck(state.labels, kind) &&
+      view[kind === 'startup' ? 'health' : kind].get(state.containerName)?.state !==
+        HealthState.HEALTHY,
+  );
+
+/** Maximum time an unhealthy task waits for other hosts to stop routing connections to it. */
+const withdrawTimeoutMs = 2_000;
+const withdrawPauseMs = 50;
+
+export function waitForWithdrawal(view: TaskView, nowMs: number): Step | undefined {
+  const isWithdrawn = !view.isRouted || nowMs >= view.unhealthyAtMs + withdrawTimeoutMs;
+  return isWithdrawn ? undefined : { kind: 'wait', untilMs: nowMs + withdrawPauseMs };
 }

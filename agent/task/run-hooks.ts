@@ -3,6 +3,7 @@ import { hasCode, messageOf } from '#lib';
 import type { Ms } from '#lib';
 import type { LifecycleHook } from '#proto';
 import { stopPolicy } from './container-labels.ts';
+import type { HostStep } from './steps.ts';
 import type { TaskHost } from './task-host.ts';
 import type { TaskRecord } from './task-record.ts';
 import { containerId, containersOf } from './task-spec.ts';
@@ -13,7 +14,7 @@ export const postStartMs: Ms = 600_000;
 /** Maximum characters of a command's output to keep. */
 const outputMax = 800;
 
-/** If a command fails, the task fails. */
+/** If a command fails, the task fails; or only the container, if they are restarted one by one. */
 export async function runPostStart(
   host: TaskHost,
   record: TaskRecord,
@@ -24,17 +25,21 @@ export async function runPostStart(
   const id = containerId(record.task.id, name);
   const error = await runHooks(host, { id, key: 'post-start', hooks }, postStartMs, signal);
   record.postStarted.add(name);
-  if (error !== undefined) record.hookError = `post_start ${error}`;
+  if (error === undefined) return;
+  if (record.task.spec?.containerRestart === undefined) record.hookError = `post_start ${error}`;
+  else record.failedHooks.set(name, `post_start ${error}`);
 }
 
 /** The stop continues whether they succeed or not. They count towards the container's grace period. */
 export async function runPreStop(
   host: TaskHost,
   record: TaskRecord,
-  containers: readonly TaskContainer[],
+  { containers, isSingle }: Extract<HostStep, { readonly kind: 'pre-stop' }>,
   signal: AbortSignal,
 ): Promise<void> {
-  const tookMs = (record.preStopMs = new Map<string, Ms>());
+  const tookMs = isSingle
+    ? record.singleStops.preStopMs
+    : (record.preStopMs = new Map<string, Ms>());
   const beganMs = host.clock.monotonic();
   const errors = await Promise.all(
     containers.map(async ({ name }) => {
@@ -49,7 +54,7 @@ export async function runPreStop(
     }),
   );
   const error = errors.find((one) => one !== undefined);
-  if (error !== undefined) record.hookError = `pre_stop ${error}`;
+  if (error !== undefined && !isSingle) record.hookError = `pre_stop ${error}`;
 }
 
 const resolved = ({ resolvedTask }: TaskRecord, name: string): TaskContainer | undefined =>

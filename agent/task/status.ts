@@ -5,7 +5,7 @@ import {
   TaskStatus as TaskStatusMessage,
   resourcesOf,
 } from '#proto';
-import { containerId, containersOf } from './task-spec.ts';
+import { containerId, containersOf, isFinal } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 import type { TaskView } from './task-record.ts';
 
@@ -19,6 +19,7 @@ export function withState(
   message: string,
   error = '',
 ): TaskStatus {
+  const { localRestarts } = view.status;
   return TaskStatusMessage.create({
     state,
     changedAtMs: view.status.changedAtMs,
@@ -28,7 +29,8 @@ export function withState(
     address: view.network?.address ?? view.status.address,
     ports: view.network?.ports ?? view.status.ports,
     runningAtMs: view.status.runningAtMs,
-    localRestarts: view.status.localRestarts,
+    localRestarts:
+      localRestarts && isFinal(state) ? { ...localRestarts, isStarting: false } : localRestarts,
     imageVolumes: imageVolumesOf(view),
   });
 }
@@ -53,7 +55,9 @@ function imageVolumesOf({ resolvedTask, images, status }: TaskView): readonly st
 export function isNews(known: TaskStatus | undefined, own: TaskStatus): boolean {
   if (known === undefined || own.state !== known.state) return own.state > (known?.state ?? 0);
   const checks = ({ containers }: TaskStatus): string =>
-    JSON.stringify(containers.map(({ health, readiness }) => [health?.state, readiness?.state]));
+    JSON.stringify(
+      containers.map((one) => [one.health?.state, one.readiness?.state, one.restarts?.isPending]),
+    );
   const restarts = ({ localRestarts }: TaskStatus): string =>
     `${localRestarts?.count} ${localRestarts?.isStarting}`;
   return (
@@ -76,6 +80,7 @@ function containerStatuses(view: TaskView): readonly ContainerStatus[] {
         pid: state.pid,
         ...(state.exitCode === undefined ? {} : { exitCode: state.exitCode }),
         isOutOfMemory: state.isOutOfMemory ?? false,
+        ...(known?.restarts === undefined ? {} : { restarts: known.restarts }),
         ...(health === undefined ? {} : { health }),
         ...(readiness === undefined ? {} : { readiness }),
       }),
@@ -110,17 +115,18 @@ function boundedOutputs(containers: readonly ContainerStatus[]): readonly Contai
 /** The error for a task whose container exited with a non-zero code, or before the containers that need it. */
 export function exitText(view: TaskView, container: TaskContainer): string {
   const state = view.containers.get(container.name);
-  const prefix = container.isSidecar
-    ? `sidecar ${container.name}: `
-    : container.isInit
-      ? `init container ${container.name}: `
-      : containersOf(view.task).length > 1
-        ? `container ${container.name}: `
-        : '';
   const memory = state?.isOutOfMemory === true ? `: ${memoryText(view, container)}` : '';
   const exit =
     state?.exitCode === 0 ? 'exited too early' : `non-zero exit (${state?.exitCode ?? -1})`;
-  return `${prefix}${exit}${memory}`;
+  const message = container.spec.terminationMessagePath && view.terminationMessage(container.name);
+  return `${prefixOf(view, container)}${exit}${memory}${message && `: ${message}`}`;
+}
+
+/** Names the container at the start of an error, unless it is the only one. */
+export function prefixOf({ task }: TaskView, { name, isInit, isSidecar }: TaskContainer): string {
+  if (isSidecar) return `sidecar ${name}: `;
+  if (isInit) return `init container ${name}: `;
+  return containersOf(task).length > 1 ? `container ${name}: ` : '';
 }
 
 function memoryText({ task }: TaskView, { name }: TaskContainer): string {

@@ -6,10 +6,11 @@ import { HealthMonitor } from '../health/health-monitor.ts';
 import { checkProblem } from '../health/health-text.ts';
 import type { ContainerState } from '../runtime/port.ts';
 import type { NetworkAttachment } from '../runtime/network-port.ts';
+import { isRestarting, withRestartCounted } from './container-restart.ts';
 import { executeStep, stepDeadlineMs } from './execute-step.ts';
 import { actionOnError, nextStep } from './next-step.ts';
 import { withState } from './status.ts';
-import type { HostStep } from './steps.ts';
+import type { HostStep, Step } from './steps.ts';
 import type { TaskHost } from './task-host.ts';
 import { TaskRecord } from './task-record.ts';
 import type { TaskView } from './task-record.ts';
@@ -143,6 +144,9 @@ export class TaskController {
         case 'restart':
           this.#restart(step.status);
           continue;
+        case 'restart-container':
+          this.#restartContainer(step);
+          continue;
         case 'leave':
           this.#host.log.warn('task stays down', {
             taskId: this.#record.task.id,
@@ -190,12 +194,27 @@ export class TaskController {
     this.#setStatus(status);
   }
 
+  #restartContainer(step: Extract<Step, { readonly kind: 'restart-container' }>): void {
+    const { containerName: container, status, streak, delayMs } = step;
+    const { clock, log } = this.#host;
+    const record = this.#record;
+    log.info('restarting a container', { taskId: record.task.id, container, delayMs });
+    record.health.delete(container);
+    record.readiness.delete(container);
+    record.restartAtMs.set(container, clock.monotonic() + delayMs);
+    this.#host.restarted();
+    this.#setStatus(withRestartCounted(status, streak, clock.now()));
+  }
+
   #watchHealth(): void {
-    const { task, status, isDropped, containers } = this.#record;
+    const { task, status, isDropped, containers, startedAtMs } = this.#record;
     const isOver = isDropped || isFinal(status.state) || goalOf(task) === 'stop';
     const running = isOver
       ? []
       : [...containers.values()].filter(({ phase }) => phase === 'running');
+    for (const { containerName } of running)
+      if (!startedAtMs.has(containerName))
+        startedAtMs.set(containerName, this.#host.clock.monotonic());
     this.#health.watch(running, this.#record);
     this.#readiness.watch(running, this.#record);
   }
@@ -208,9 +227,10 @@ export class TaskController {
   /** A container's check has a new result. */
   #checked(): void {
     const record = this.#record;
-    const { state, message } = record.status;
+    const { state, message, localRestarts } = record.status;
     if (isFinal(state)) return;
-    this.#setStatus(withState(record, state, message, checkProblem(record)));
+    const earlier = isRestarting(record.status) ? localRestarts?.lastReason : '';
+    this.#setStatus(withState(record, state, message, checkProblem(record) || earlier));
     this.drive();
   }
 

@@ -36,9 +36,9 @@ export interface TaskHost extends HealthHost {
   isSuperseded(task: Task): boolean;
   /** A task of this service still runs here, although the managers consider it finished. */
   hasOverdueTask(serviceId: string): boolean;
-  /** The node has restarted a task itself. */
+  /** The node has restarted a task or a container itself. */
   restarted(): void;
-  /** `status.state` is lower than in the previous call only after such a restart. */
+  /** `status.state` is lower than in the previous call only after a restart of the whole task. */
   statusChanged(taskId: string, status: TaskStatus): void;
   /** Allocates this host's named resources to the task. LIMIT_EXCEEDED when too few are free. */
   takeResources(task: Task): HeldResources;

@@ -1,7 +1,7 @@
 /** What the agent knows about one task: `TaskView` to read, `TaskRecord` for its controller to write. */
 import type { HealthStatus, Task, TaskSpec, TaskStatus } from '#proto';
 import { MountKind, TaskState, TaskStatus as TaskStatusMessage } from '#proto';
-import type { TaskFiles } from '../host/host-files.ts';
+import type { HostFiles, TaskFiles } from '../host/host-files.ts';
 import type { NetworkAttachment } from '../runtime/network-port.ts';
 import type { ContainerState, ImageConfig } from '../runtime/port.ts';
 import { startAttemptOf } from './container-labels.ts';
@@ -23,8 +23,18 @@ export interface PortCheck {
   readonly closedRoute?: ClosedRoute | undefined;
 }
 
-/** Everything that `nextStep` bases its decision on. */
-export interface TaskView {
+/** How far the stop of containers has come, by container name. Times are monotonic. */
+export interface StopProgress {
+  /** When each container got its stop signal. */
+  readonly signalledAtMs: ReadonlyMap<string, number>;
+  /** When each container last got SIGKILL. */
+  readonly killedAtMs: ReadonlyMap<string, number>;
+  /** How long the `pre_stop` commands of each container took; undefined if none were run. */
+  readonly preStopMs: ReadonlyMap<string, number> | undefined;
+}
+
+/** Everything that `nextStep` bases its decision on. Its `StopProgress` is that of the whole task. */
+export interface TaskView extends StopProgress {
   readonly task: Task;
   /** With the spec as it applies on this node: templates are expanded before its images are looked up. */
   readonly resolvedTask: Task;
@@ -54,16 +64,18 @@ export interface TaskView {
   readonly readiness: ReadonlyMap<string, HealthStatus>;
   /** When one of them became unhealthy, monotonic; 0 = before the agent started, or never. */
   readonly unhealthyAtMs: number;
-  /** When each container got its stop signal, by name; milliseconds, monotonic. */
-  readonly signalledAtMs: ReadonlyMap<string, number>;
-  /** When each container last got SIGKILL. */
-  readonly killedAtMs: ReadonlyMap<string, number>;
+  /** Of containers that are stopped while the task runs on. */
+  readonly singleStops: StopProgress;
+  /** When this agent first saw each container run; monotonic. */
+  readonly startedAtMs: ReadonlyMap<string, number>;
+  /** When the back-off of each ended container is over; monotonic. */
+  readonly restartAtMs: ReadonlyMap<string, number>;
   /** Containers whose `post_start` commands were run, by name. */
   readonly postStarted: ReadonlySet<string>;
-  /** How long the `pre_stop` commands of each container took, by name; undefined if none were run. */
-  readonly preStopMs: ReadonlyMap<string, number> | undefined;
   /** Why one of these commands failed; empty if none has. */
   readonly hookError: string;
+  /** Instead, if containers are restarted one by one: the errors of `post_start` commands, by container name. */
+  readonly failedHooks: ReadonlyMap<string, string>;
   /** The task's ports that traffic is routed to, e.g. `80/tcp`; none in the host's own namespace. */
   readonly targets: readonly string[];
   /** The TCP ports that proxies connect to. */
@@ -94,6 +106,8 @@ export interface TaskView {
   readonly portCheck: PortCheck | undefined;
   /** The task's logs have been released, and its files removed. */
   readonly isCleaned: boolean;
+  /** What the container has written to its `terminationMessagePath`. */
+  terminationMessage(containerName: string): string;
 }
 
 type NetworkFacts = Pick<
@@ -108,7 +122,7 @@ type NetworkFacts = Pick<
   | 'hasOverdueTask'
   | 'isSuperseded'
   | 'busyMountOf'
->;
+> & { readonly files?: Pick<HostFiles, 'readMessage'> };
 
 export class TaskRecord implements TaskView {
   task: Task;
@@ -136,6 +150,14 @@ export class TaskRecord implements TaskView {
   readonly postStarted = new Set<string>();
   preStopMs: Map<string, number> | undefined;
   hookError = '';
+  readonly failedHooks = new Map<string, string>();
+  readonly singleStops = {
+    signalledAtMs: new Map<string, number>(),
+    killedAtMs: new Map<string, number>(),
+    preStopMs: new Map<string, number>(),
+  };
+  readonly startedAtMs = new Map<string, number>();
+  readonly restartAtMs = new Map<string, number>();
   /** For containers whose start was interrupted: the number of the next attempt. */
   readonly attempts = new Map<string, number>();
   portCheck: PortCheck | undefined;
@@ -218,6 +240,10 @@ export class TaskRecord implements TaskView {
     return this.#host.busyMountOf(this.resolvedTask);
   }
 
+  terminationMessage(containerName: string): string {
+    return this.#host.files?.readMessage(this.task.id, containerName) ?? '';
+  }
+
   get isStatusSaved(): boolean {
     return this.savedStatus === this.status;
   }
@@ -248,6 +274,9 @@ export class TaskRecord implements TaskView {
     this.readiness.delete(containerName);
     this.signalledAtMs.delete(containerName);
     this.killedAtMs.delete(containerName);
+    this.failedHooks.delete(containerName);
+    for (const times of [this.startedAtMs, this.restartAtMs, ...Object.values(this.singleStops)])
+      times.delete(containerName);
   }
 }
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { chmod, lstat, mkdir, readdir, rmdir, stat, unlink, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, opendir, readdir, rmdir } from 'node:fs/promises';
+import { stat, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, messageOf } from '#lib';
 import { makeFolders } from '#lib/folders-io';
@@ -104,6 +105,14 @@ export function taskMounts(taskPath: (taskId: string) => string, pinDirectory: s
           if (await lstat(join(root, 'PG_VERSION')).catch(ignoreMissing)) return;
         }
         await runScript(`giving a volume to group ${gid}`, groupScript, [root, `${gid}`], signal);
+      }),
+
+    openToAll: (root) =>
+      asRuntimeError(async () => {
+        const { uid, gid, mode } = await stat(root);
+        if (uid !== 0 || gid !== 0 || (mode & 0o7777) !== 0o755) return;
+        await using entries = await opendir(root);
+        if ((await entries.read()) === null) await chmod(root, 0o777);
       }),
 
     pinPath,

@@ -22,6 +22,8 @@ export interface TaskMounts {
   removeScratch(taskId: string): Promise<void>;
   /** Lets a group read and write all of a volume, unless its top directory shows that this was done. */
   giveToGroup(root: string, gid: number, signal: AbortSignal): Promise<void>;
+  /** Lets all users write to a volume, if it is empty and as it was created. */
+  openToAll(root: string): Promise<void>;
   /** Where `pin` mounts the subpath of the mount `key`. */
   pinPath(taskId: string, key: string): string;
   /**

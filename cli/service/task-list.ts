@@ -1,6 +1,12 @@
 /** The output of `service ps` and `node ps`: the newest task of each slot, with its history indented below. */
 import { ProtocolNames, Task, mainContainer } from '#proto';
-import { TaskState, TaskStateNames, toJson, localRestartsText } from '#proto';
+import {
+  TaskState,
+  TaskStateNames,
+  toJson,
+  containerRestartCount,
+  localRestartsText,
+} from '#proto';
 import type { Node } from '#proto';
 import { shortId } from '#lib';
 import type { Command } from 'commander';
@@ -76,11 +82,13 @@ export function taskRow(task: Task, below: boolean, context: RowContext): readon
   const image = mainContainer(task.serviceName, task.spec)?.image ?? '';
   const preempted = task.preemptedBy && `preempted by ${task.preemptedBy.taskName}`;
   const why = status?.error || task.stopReason || preempted || (task.isLost && 'node is down');
-  const text = [why, localRestartsText(status)].filter(Boolean).join('; ');
+  const isRepeated = containerRestartCount(status) > 0 && why === status?.localRestarts?.lastReason;
+  const text = [!isRepeated && why, localRestartsText(status)].filter(Boolean).join('; ');
   const problem = text === '' ? '' : `"${text}"`;
   const isRestarting = status?.localRestarts?.isStarting === true;
   const current = isRestarting ? 'Restarting' : titleCase(TaskStateNames[state] ?? '');
-  const restarts = task.restartCount === 0 ? '' : ` (restart ${task.restartCount})`;
+  const count = task.restartCount + containerRestartCount(status);
+  const restarts = count === 0 ? '' : ` (restart ${count})`;
   return [
     context.isTruncated ? shortId(task.id) : task.id,
     `${below ? ' \\_ ' : ''}${taskName(task)}`,

@@ -250,8 +250,9 @@ function placeView(service: Service, label: string, tasks: readonly Task[]): Pla
   if (newest === undefined) return { label, state: 'new', error: '', isDone: false, isLost: false };
   const state = newest.status?.state ?? TaskState.NEW;
   const restart = service.spec?.task?.restart;
+  const isRestarting = newest.status?.localRestarts?.isStarting === true;
   const isDone =
-    (state === TaskState.RUNNING && newest.desiredState <= TaskState.RUNNING) ||
+    (state === TaskState.RUNNING && !isRestarting && newest.desiredState <= TaskState.RUNNING) ||
     hasSucceeded(newest, restart);
   const isLost = !isDone && isGivenUp(newest, current, restart);
   const before = current[current.indexOf(newest) + 1];
@@ -264,7 +265,7 @@ function placeView(service: Service, label: string, tasks: readonly Task[]): Pla
   return {
     ...(deaf === undefined || isDone ? {} : { routeError: reasonOf(deaf) }),
     label,
-    state: (TaskStateNames[state] ?? '').toLowerCase(),
+    state: isRestarting ? 'restarting' : (TaskStateNames[state] ?? '').toLowerCase(),
     error: isDone ? '' : error,
     isDone,
     isLost,

@@ -1,7 +1,14 @@
 /** On the leader: fetches the last output of each failed task from its node, while the node is still there. */
 import { Pacer, Wakeup, mapBounded, messageOf, sleep, withDeadline } from '#lib';
 import type { Counter, Ms } from '#lib';
-import { LogChunk, LogOptions, TaskOutput, TaskState, WorkLogs } from '#proto';
+import {
+  LogChunk,
+  LogOptions,
+  TaskOutput,
+  TaskState,
+  WorkLogs,
+  containerRestartCount,
+} from '#proto';
 import type { Task } from '#proto';
 import { printable } from '../agent-requests/index.ts';
 import type { AgentExchange, AgentRequestRouter } from '../agent-requests/index.ts';
@@ -32,6 +39,11 @@ interface Wanted {
 }
 
 const hasFailed = (task: Task | undefined): boolean => task?.status?.state === TaskState.FAILED;
+
+/** The first restart of a container counts too, since its task may never fail. */
+const hasNewFailure = (task: Task, old: Task): boolean =>
+  (hasFailed(task) && !hasFailed(old)) ||
+  (containerRestartCount(task.status) > 0 && containerRestartCount(old.status) === 0);
 
 /** Appends a chunk, and drops the start of the output to stay within the limits. */
 function keepEnd(chunks: LogChunk[], chunk: LogChunk): void {
@@ -78,7 +90,7 @@ export class OutputCollector implements LeaderLoop {
     this.#watch = store.watch(
       ({ events }) => {
         for (const { table, kind, object, old } of events)
-          if (table === 'task' && kind === 'update' && hasFailed(object) && !hasFailed(old))
+          if (table === 'task' && kind === 'update' && hasNewFailure(object, old))
             this.#want(object);
       },
       { name: 'outputs', only: { kind: 'table', table: 'task' } },

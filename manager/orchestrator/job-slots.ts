@@ -1,5 +1,5 @@
 /** Which slots of a run are done, in progress or still to be created. */
-import { NodeState, TaskState } from '#proto';
+import { NodeState, RestartCondition, TaskState, containerRestartCount } from '#proto';
 import type { JobRun, Node, Service, Task } from '#proto';
 import { divideGlobal, isExpectedOn } from './global.ts';
 import { remainingConcurrency, shareConcurrency } from './job-concurrency.ts';
@@ -33,10 +33,14 @@ const isComplete = (task: Task): boolean => stateOf(task) === TaskState.COMPLETE
 
 export const isFailed = (task: Task): boolean => isEndedByItself(task) && !isComplete(task);
 
-/** Failed tasks of the slot in its run. The newest task records the number of earlier failures. */
+/** Failed tasks and restarted containers of the slot in its run. The newest task records the number of earlier failures. */
 export function failuresOf(slot: Slot): number {
   const last = slot.tasks.length === 1 ? slot.tasks[0] : membersOf(slot).at(-1);
-  return last === undefined ? 0 : last.jobFailures + Number(isFailed(last));
+  if (last === undefined) return 0;
+  // Without this condition, only sidecars are restarted.
+  const isRetried = last.spec?.containerRestart?.condition === RestartCondition.ON_FAILURE;
+  const retries = isRetried ? containerRestartCount(last.status) : 0;
+  return last.jobFailures + retries + Number(isFailed(last));
 }
 
 /** Separates the slots with a completed task, of which there may be many. */

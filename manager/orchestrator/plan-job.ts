@@ -22,7 +22,7 @@ import { pastTime } from '../tasks/past-time.ts';
 import { isGlobal, replicasOf, restartConfigOf } from '../tasks/service-config.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
-import { changedAtMs, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
+import { changedAtMs, crashStreakOf, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 
 /** Failed tasks of an earlier run stay this long, so that their logs can be read after a rollback has begun the next run. */
 const keepFailedMs: Ms = 15_000;
@@ -174,7 +174,12 @@ function endOf(
   const limit = backoffLimitOf(service, size);
   if (failures > limit) {
     const slots = [...repeated, ...open.map(({ slot }) => slot)];
-    const last = slots.flatMap((slot) => membersOf(slot).findLast(isFailed) ?? []).at(-1);
+    const last = slots
+      .flatMap(
+        (slot) =>
+          membersOf(slot).findLast((task) => isFailed(task) || crashStreakOf(task) > 0) ?? [],
+      )
+      .at(-1);
     const why = last === undefined ? '' : `; the last: ${describe(last)}`;
     const tasks = failures === 1 ? '1 task' : `${failures} tasks`;
     return failed(`${tasks} failed, and the back-off limit is ${limit}${why}`);

@@ -231,6 +231,7 @@ export class ServiceOrchestrator implements LeaderLoop {
         : task.desiredState !== old?.desiredState ||
           (stateOf(task) !== old?.status?.state && stateOf(task) >= watchedFrom) ||
           (task.desiredState === TaskState.READY && isPreparationOver(task)) ||
+          task.status?.localRestarts?.count !== old?.status?.localRestarts?.count ||
           isRunning(task) !== (old !== undefined && isRunning(old));
     if (!isOfInterest) return;
     this.#markSlot(task.serviceId, slotKeyOf(task));

@@ -26,6 +26,7 @@ import { updateConfigOf } from '../tasks/service-config.ts';
 import { byAge, bySuccession, membersOf, slotKeyOf } from '../tasks/slot.ts';
 import { TaskComparer } from '../tasks/task-comparer.ts';
 import { isEndedByItself, isRunning, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
+import { crashStreakOf, hasCrashed } from '../tasks/task-state.ts';
 import { isPausedByUser, updateStateOf } from '../tasks/update-state.ts';
 
 /** A new service has failed if its tasks have exited this many times in a row, */
@@ -70,7 +71,7 @@ function textOf({ id, status }: Task): string {
 function newestFailed(tasks: readonly Task[]): Task | undefined {
   let newest: Task | undefined;
   for (const task of tasks)
-    if (isEndedByItself(task) && (newest === undefined || byAge(newest, task) < 0)) newest = task;
+    if (hasCrashed(task) && (newest === undefined || byAge(newest, task) < 0)) newest = task;
   return newest;
 }
 
@@ -148,7 +149,7 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
       (meta?.createdAtMs ?? 0) >= input.sinceMs,
   );
   if (deaf !== undefined) return { kind: 'failed', message: textOf(deaf), task: deaf };
-  const failures = last.restartCount + Number(isEndedByItself(last));
+  const failures = last.restartCount + Number(isEndedByItself(last)) + crashStreakOf(last);
   if (failures >= failuresMax) {
     const failure = newestFailed(members) ?? last;
     const isPod = service.spec?.labels[kindLabel] !== undefined;

@@ -11,7 +11,7 @@ import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
 import type { TaskComparer } from '../tasks/task-comparer.ts';
 import { changedAtMs, createdAtMs, isEndedByItself, isRunning } from '../tasks/task-state.ts';
-import { isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
+import { crashStreakOf, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 
 /** A new task fails its slot if it is not placed within this time. */
 const placeTimeoutMs: Ms = 2 * 60_000;
@@ -45,8 +45,13 @@ export interface SlotProgress {
   readonly watchedAtMs: Ms;
 }
 
-/** Whether a new task's exit counts as a failure of the update. */
+/** A container of a task that is not running yet may end this often in a row, for about a minute: it may wait for others. */
+const startCrashesMax = 6;
+
+/** Whether a new task's exit, or that of one of its containers, counts as a failure of the update. */
 function countsAsFailure(task: Task, condition: RestartCondition, watchMs: Ms): boolean {
+  if ((task.status?.localRestarts?.ranMs ?? Infinity) <= watchMs) return true;
+  if (!task.status?.runningAtMs && crashStreakOf(task) > startCrashesMax) return true;
   if (!isEndedByItself(task)) return false;
   // A task that is meant to finish may do so.
   if (stateOf(task) === TaskState.COMPLETE && condition !== RestartCondition.ANY) return false;

@@ -7,7 +7,7 @@ import { progressOf } from '../orchestrator/service-progress.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
 import { byAge } from '../tasks/slot.ts';
-import { isEndedByItself, isWanted, stateOf } from '../tasks/task-state.ts';
+import { hasCrashed, isWanted, stateOf } from '../tasks/task-state.ts';
 import { updateStateOf } from '../tasks/update-state.ts';
 
 export type Verdict =
@@ -99,7 +99,7 @@ export function deploymentOutcome(
   const tasks = [...tx.tasksOfService(cause.id)]
     .filter(({ specVersion }) => specVersion === cause.specVersion)
     .sort(byAge);
-  const failure = tasks.findLast(isEndedByItself);
+  const failure = tasks.findLast(hasCrashed);
   const pending = tasks.findLast((task) => isWanted(task) && stateOf(task) === TaskState.PENDING);
   const why = (failure ?? pending)?.status?.error || '';
   return {

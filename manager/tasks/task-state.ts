@@ -1,5 +1,5 @@
 /** Predicates on the state of a task. */
-import { HealthState, TaskState, TaskStatus } from '#proto';
+import { HealthState, TaskState, TaskStatus, hasFailedContainer } from '#proto';
 import type { Task } from '#proto';
 
 /** The observed state; NEW for a task without a status. */
@@ -39,8 +39,20 @@ export function isUnready({ status }: Task): boolean {
 /** RUNNING, and neither unhealthy, unready nor being restarted by its node: it serves clients. */
 export function isRunning(task: Task): boolean {
   if (task.status?.localRestarts?.isStarting === true) return false;
+  if (hasFailedContainer(task.spec, task.status)) return false;
   return stateOf(task) === TaskState.RUNNING && !isUnhealthy(task) && !isUnready(task);
 }
+
+/** The most ends in a row of a container that is being restarted inside the task; 0 if none is. */
+export function crashStreakOf({ status }: Task): number {
+  const streaks = status?.containers.map(({ restarts }) =>
+    restarts?.isPending ? restarts.streak : 0,
+  );
+  return Math.max(0, ...(streaks ?? []));
+}
+
+/** It has ended by itself, or one of its containers has and is being restarted. */
+export const hasCrashed = (task: Task): boolean => isEndedByItself(task) || crashStreakOf(task) > 0;
 
 /** Assigned to a node and not known to have stopped. */
 export function isOnNode(task: Task): boolean {

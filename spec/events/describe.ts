@@ -202,6 +202,7 @@ export const eventActions: readonly string[] = [
   ...new Set([
     ...Object.values(actions),
     'rotate',
+    'restart',
     ...wordsOf(TaskStateNames),
     'health_status',
     ...wordsOf(HealthStateNames).map((state) => `health_status: ${state}`),
@@ -218,7 +219,7 @@ const healthOf = (task: Task | undefined): ReadonlyMap<string, number> =>
     ),
   );
 
-/** Actions and attributes of a changed task: its new state, and the health of its containers. */
+/** Actions and attributes of a changed task: its new state, and the health and restarts of its containers. */
 function taskChanges(task: Task, old: Task | undefined): readonly (readonly [string, Fields])[] {
   const found: (readonly [string, Fields])[] = [];
   const before = healthOf(old);
@@ -227,6 +228,13 @@ function taskChanges(task: Task, old: Task | undefined): readonly (readonly [str
     const output = health.failures.at(-1)?.output ?? '';
     const action = `health_status: ${word(HealthStateNames, health.state)}`;
     found.push([action, { container: name, output }]);
+  }
+  for (const { name, restarts, exitCode } of task.status?.containers ?? []) {
+    const known = old?.status?.containers.find((one) => one.name === name)?.restarts;
+    if (restarts === undefined || restarts.count === known?.count) continue;
+    const error = task.status?.localRestarts?.lastReason ?? '';
+    const count = String(restarts.count);
+    found.push(['restart', { container: name, count, error, exitCode: String(exitCode ?? '') }]);
   }
   const state = stateOf(task);
   if (state === stateOf(old)) return found;

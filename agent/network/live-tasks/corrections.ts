@@ -1,5 +1,5 @@
 /** How the endpoints that the managers sent last differ from what their nodes say now. Pure. */
-import { HealthState, LiveTasks, TaskState } from '#proto';
+import { HealthState, LiveTasks, TaskState, hasFailedContainer } from '#proto';
 import type { Endpoint } from '#proto';
 import type { TaskView } from '../../task/task-record.ts';
 import { goalOf, isFinal } from '../../task/task-spec.ts';
@@ -18,8 +18,10 @@ export function liveTasksOf(nodeId: string, tasks: readonly TaskView[]): LiveTas
     ({ task, isDropped, status: { state } }) =>
       state >= TaskState.STARTING && !isFinal(state) && !isDropped && goalOf(task) === 'run',
   );
-  const isServing = ({ status, health, readiness }: TaskView): boolean =>
+  const isServing = ({ task, status, health, readiness }: TaskView): boolean =>
     status.state === TaskState.RUNNING &&
+    status.localRestarts?.isStarting !== true &&
+    !hasFailedContainer(task.spec, status) &&
     [...health.values(), ...readiness.values()].every(
       ({ state }) => state !== HealthState.UNHEALTHY,
     );

@@ -57,7 +57,7 @@ import { parentOf, removeShimSocket, terminateShim } from './shim-io.ts';
 import { Shims } from './shims.ts';
 import { signalNumber } from './signals.ts';
 import { exitedState, parseContainerId, stateOf, toMs } from './states.ts';
-import { resolveUser } from './oci/user.ts';
+import { resolveUser, withHome } from './oci/user.ts';
 import { UserFileCache } from './oci/user-files-io.ts';
 import { VolumeFiller } from './volume-filler-io.ts';
 
@@ -207,7 +207,9 @@ export class ContainerdRuntime implements Runtime {
       const files = await this.#userFiles.read(image.rootSnapshot, mounts);
       const build = async () => {
         const user = resolveUser(plan.user, plan.groups, files);
-        return buildSpec(withInit(plan), await this.#contextOf(plan, user));
+        const hasOwnUsers = plan.mounts.some(({ target }) => /^\/etc(?:\/passwd)?$/.test(target));
+        const env = hasOwnUsers || user.uid === 0 ? plan.env : withHome(plan.env, user.uid, files);
+        return buildSpec(withInit({ ...plan, env }), await this.#contextOf(plan, user));
       };
       const spec = await build().catch(async (error: unknown) => {
         // No container refers to the snapshot, so nothing else would remove it.
@@ -340,8 +342,13 @@ export class ContainerdRuntime implements Runtime {
     return () => controller.abort(new Error('unsubscribed'));
   }
 
-  logs(id: string, options: LogOptions, signal: AbortSignal): AsyncIterable<LogRecord> {
-    return this.#options.logs.read(id, options, signal);
+  logs(
+    id: string,
+    options: LogOptions,
+    signal: AbortSignal,
+    mayRestart?: () => boolean,
+  ): AsyncIterable<LogRecord> {
+    return this.#options.logs.read(id, options, signal, mayRestart);
   }
 
   async removeLogs(id: string): Promise<void> {

@@ -29,6 +29,7 @@ export class SimulatedFiles implements HostFiles {
     },
     removeScratch: (taskId) => Promise.resolve(void this.scratch.delete(taskId)),
     giveToGroup: (root, gid) => Promise.resolve(void this.groups.set(root, gid)),
+    openToAll: () => Promise.resolve(),
     pinPath: (taskId, key) => `/subpaths/${taskId}/${key}`,
     pin: (taskId, _, { root, path }) => {
       this.pinned.set(taskId, new Set(this.pinned.get(taskId)).add(`${root}/${path}`));
@@ -49,6 +50,14 @@ export class SimulatedFiles implements HostFiles {
       socketPath: `${directory}/socket`,
       payloadPaths: new Map(payloads.map(({ key }) => [key, `/payloads/${taskId}/${key}`])),
     });
+  }
+
+  prepareMessage(taskId: string, containerName: string): Promise<string> {
+    return Promise.resolve(`/tasks/${taskId}/${containerName}.message`);
+  }
+
+  readMessage(): string {
+    return '';
   }
 
   volume(name: string): Promise<string> {

@@ -13,6 +13,18 @@ import type { PodVolume, VolumeFile } from './volumes.ts';
 const targetOf = (field: Field): string => normalize(`/${field.get('mountPath').required()}`);
 const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
+/** The containers of a pod share this directory. No volume of a pod has a dot in its name. */
+const sharedMemory = Mount.create({
+  kind: MountKind.SCRATCH,
+  source: 'dev.shm',
+  target: '/dev/shm',
+  isInMemory: true,
+  tmpfsSizeBytes: 64 << 20,
+});
+
+const hasSeveralContainers = (pod: Field): boolean =>
+  pod.get('containers').items().length + pod.get('initContainers').items().length > 1;
+
 /** A template. */
 function subpathOf(field: Field, environment: Environment): string {
   const [plain, expression] = [field.get('subPath'), field.get('subPathExpr')];
@@ -65,6 +77,8 @@ export function mountsOf(
     const folder = { kind: MountKind.TMPFS, tmpfsMode: 0o755, isReadOnly: true };
     if (!files.has(target)) mounts.push(Mount.create({ ...folder, target: asTemplate(target) }));
   }
+  if (hasSeveralContainers(pod) && !targets.includes(sharedMemory.target))
+    mounts.push(sharedMemory);
   const gid = pod.get('securityContext', 'fsGroup').integer();
   const references = (kind: DataKind): readonly FileReference[] =>
     [...files]

@@ -6,16 +6,23 @@ import type { Environment } from './environment.ts';
 import { portNumberOf } from './ports.ts';
 import { millisecondsOf } from './scope.ts';
 
+/** Servers recognise probes by it, to leave them out of their logs or redirects. */
+const userAgent = 'User-Agent: kube-probe/1.36';
+
+const loopbackNames = ['localhost', '127.0.0.1', '::1'];
+
 function httpOf(container: Field, get: Field): HttpHealthTest {
   const path = (get.get('path').text() ?? '').toWellFormed().replace(/[^!-~]+/g, encodeURI);
+  const headers = get
+    .get('httpHeaders')
+    .items()
+    .map((header) => `${header.get('name').required()}: ${header.get('value').text() ?? ''}`);
   return HttpHealthTest.create({
     port: portNumberOf(container, get.get('port')),
     path: path.startsWith('/') ? path : `/${path}`,
     isHttps: get.get('scheme').choice(['HTTP', 'HTTPS']) === 'HTTPS',
-    headers: get
-      .get('httpHeaders')
-      .items()
-      .map((header) => `${header.get('name').required()}: ${header.get('value').text() ?? ''}`),
+    headers: headers.some((line) => /^user-agent:/i.test(line)) ? headers : [userAgent, ...headers],
+    followsRedirects: true,
   });
 }
 
@@ -31,7 +38,7 @@ function testOf(container: Field, probe: Field, environment: Environment): Healt
     return { kind: 'command', command: HealthCommand.create({ args }) };
   }
   const host = field.get('host');
-  if (!['', 'localhost', '127.0.0.1', '::1'].includes(host.text() ?? ''))
+  if (!['', ...loopbackNames].includes(host.text() ?? ''))
     host.note('is ignored: a check connects to the task itself');
   if (kind === 'httpGet') return { kind: 'http', http: httpOf(container, field) };
   const port = portNumberOf(container, field.get('port'));
@@ -51,6 +58,10 @@ export function probesOf(
     // As in Kubernetes, 0 stands for the default.
     return HealthCheck.create({
       test: testOf(container, probe, environment),
+      usesTaskAddress: ['httpGet', 'tcpSocket', 'grpc'].some(
+        (kind) =>
+          probe.get(kind).isSet && !loopbackNames.includes(probe.get(kind, 'host').text() ?? ''),
+      ),
       intervalMs: millisecondsOf(probe.get('periodSeconds')) || 10_000,
       timeoutMs: millisecondsOf(probe.get('timeoutSeconds')) || 1_000,
       retries: probe.get('failureThreshold').integer() || 3,

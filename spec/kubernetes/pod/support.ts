@@ -6,7 +6,7 @@ const noApi = 'there is no Kubernetes API';
 const noSelinux = ignored('containers get no SELinux labels');
 
 const pod: SupportTable = {
-  containers: translated('the containers of a task; if one fails, all are restarted'),
+  containers: translated('the containers of a task, which are restarted one by one'),
   initContainers: translated('init containers, or sidecars with `restartPolicy: Always`'),
   restartPolicy: yes,
   terminationGracePeriodSeconds: yes,
@@ -64,9 +64,7 @@ const pod: SupportTable = {
   'securityContext.seLinuxChangePolicy': idle(),
   'securityContext.windowsOptions': idle(),
   'volumes[].persistentVolumeClaim': yes,
-  'volumes[].emptyDir': translated(
-    'a scratch volume, which starts empty again when the task is restarted',
-  ),
+  'volumes[].emptyDir': translated('a scratch volume, which lasts as long as the task'),
   'volumes[].emptyDir.sizeLimit': ignored('only the size of a volume in memory is limited'),
   'volumes[].ephemeral': translated('a scratch volume'),
   'volumes[].ephemeral.volumeClaimTemplate.metadata': idle(),
@@ -126,13 +124,13 @@ const container: SupportTable = {
   tty: yes,
   stdin: ignored('the input stays open only with tty', 'false'),
   stdinOnce: idle(),
-  terminationMessagePath: idle("'tsctl why' shows the last output of a failed task"),
-  terminationMessagePolicy: idle(),
+  terminationMessagePath: translated('its text becomes part of the error of a failed container'),
+  terminationMessagePolicy: idle("'tsctl why' shows the last output of a failed task"),
 };
 
 const probe: SupportTable = {
   exec: yes,
-  httpGet: translated('a check that follows no redirects'),
+  httpGet: yes,
   tcpSocket: yes,
   grpc: yes,
   initialDelaySeconds: yes,

@@ -13,6 +13,7 @@ import { placementOf } from './placement.ts';
 import { hostPortsOf, portsOf } from './ports.ts';
 import { probesOf } from './probes.ts';
 import { genericOf, resourcesOf } from './resources.ts';
+import { containerRestartOf } from './restart.ts';
 import { millisecondsOf } from './scope.ts';
 import type { PodScope } from './scope.ts';
 import { securityOf } from './security.ts';
@@ -20,7 +21,7 @@ import { volumesOf } from './volumes.ts';
 import type { PodVolume } from './volumes.ts';
 
 export interface ConvertedPod {
-  /** Without a restart policy, which depends on the workload. */
+  /** Without the task's own restart policy, which depends on the workload. */
   readonly task: TaskSpec;
   readonly ports: readonly ContainerPort[];
   readonly hostPorts: readonly PortConfig[];
@@ -65,6 +66,9 @@ function containerOf(
     resources: resourcesOf(field),
     isSidecar,
     tty,
+    terminationMessagePath: normalize(
+      `/${field.get('terminationMessagePath').text() || '/dev/termination-log'}`,
+    ),
     postStart: hooksOf(field.get('lifecycle', 'postStart')),
     preStop: hooksOf(field.get('lifecycle', 'preStop')),
     stopSignal: field.get('lifecycle', 'stopSignal').text() ?? '',
@@ -109,6 +113,7 @@ export function convertPod(scope: PodScope): ConvertedPod {
     ],
     initContainers: others.slice(main.length - 1),
     resources: withGeneric(first.resources, genericOf(fields)),
+    containerRestart: containerRestartOf(scope),
     placement: placementOf(scope),
     fsGroup: pod.get('securityContext', 'fsGroup').integer(),
     isPidShared: pod.get('shareProcessNamespace').boolean() === true,

@@ -98,7 +98,14 @@ function claimed({ object }: PodScope, field: Field, claim: Claim, isReadOnly = 
       'a claim has its data on one node, so a DaemonSet cannot use it: use hostPath or nfs',
     );
   const { source, isShared } = claim;
-  return mountOf({ kind: MountKind.CLUSTER, source, isShared, isReadOnly, isCopyDisabled: true });
+  return mountOf({
+    kind: MountKind.CLUSTER,
+    source,
+    isShared,
+    isReadOnly,
+    isCopyDisabled: true,
+    isOpenToAll: true,
+  });
 }
 
 function scratchOf(name: string, emptyDir: Field): PodVolume {

@@ -99,8 +99,7 @@ export function validatePlacement(placement: Placement): void {
   requireCount(`${at}.platforms`, 'platforms', platforms, limits.platformsMax);
 }
 
-export function validateRestart(restart: RestartPolicy): void {
-  const at = 'spec.task.restart';
+export function validateRestart(restart: RestartPolicy, at = 'spec.task.restart'): void {
   const { durationMsMax, attemptsMax } = limits;
   requireEnum(`${at}.condition`, '--restart-condition', restart.condition, RestartConditionNames);
   const delayMs = restart.delayMs ?? 0;

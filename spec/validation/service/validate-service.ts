@@ -139,6 +139,8 @@ function validateTask(task: TaskSpec): void {
   validateTaskMounts(at, task);
   if (task.resources !== undefined) validateRequirements(task.resources);
   if (task.restart !== undefined) validateRestart(task.restart);
+  if (task.containerRestart !== undefined)
+    validateRestart(task.containerRestart, 'spec.task.container_restart');
   if (task.placement !== undefined) validatePlacement(task.placement);
 }
 

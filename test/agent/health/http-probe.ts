@@ -122,3 +122,35 @@ test('a check that the host cannot run is not a failure of the task', async (t) 
   const probe = openNetworkProbe('/no/such/namespace', '');
   await t.throwsAsync(probe.check({ kind: 'tcp', port: 1 }, 60_000), { code: 'RUNTIME_ERROR' });
 });
+
+test('redirects are followed on request, to the same host only and not forever', async (t) => {
+  const locations: Record<string, string> = {
+    '/moved': '/broken',
+    '/loop': '/loop',
+    '/away': 'http://other.invalid/broken',
+  };
+  const server = createHttpServer(({ url = '' }, response) => {
+    const location = locations[url];
+    response.writeHead(location ? 302 : 500, location ? { location } : {}).end();
+  });
+  const { check } = await listen(t, server);
+  const follow = (path: string) => check({ path, followsRedirects: true });
+  t.is(await check({ path: '/moved' }), undefined);
+  t.regex((await follow('/moved')) ?? '', /^HTTP\/1.1 500/);
+  t.is(await follow('/away'), undefined);
+  t.is(await follow('/loop'), 'stopped after 10 redirects');
+});
+
+test("a check of the task's own address names it, and does not try the loopback address", async (t) => {
+  const hosts: unknown[] = [];
+  const server = createHttpServer(({ headers }, response) => response.end(hosts.push(headers.host) && ''));
+  const { port } = await listen(t, server);
+  const check = async (address: string) => {
+    const probe = openNetworkProbe('', address);
+    t.teardown(() => probe.close());
+    return await probe.check({ kind: 'http', port, path: '/' }, 60_000, true);
+  };
+  t.is(await check('127.0.0.1'), undefined);
+  t.is(await check('127.0.0.2'), `nothing accepts connections on port ${port} of 127.0.0.2`);
+  t.deepEqual(hosts, [`127.0.0.1:${port}`]);
+});

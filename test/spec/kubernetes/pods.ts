@@ -39,7 +39,8 @@ test('probes have the defaults of Kubernetes, and find ports by name', (t) => {
     },
   };
   const defaults = { intervalMs: 10_000, timeoutMs: 1_000, retries: 3, initialDelayMs: undefined };
-  const http = { port: 8443, path: '/up%20now', isHttps: true, headers: ['Host: shop.example'] };
+  const headers = ['User-Agent: kube-probe/1.36', 'Host: shop.example'];
+  const http = { port: 8443, path: '/up%20now', isHttps: true, headers, followsRedirects: true };
   t.like(webContainer(convert([web(container)])), {
     health: { ...defaults, test: { http } },
     readiness: {

@@ -5,6 +5,7 @@ import { paths } from '../../model/paths.ts';
 import { sortedBy } from '../../model/rows.ts';
 import type { Slot } from '../../model/slots.ts';
 import { rankOf } from '../../model/tone.ts';
+import { restartCountOf } from '../../model/states.ts';
 import { nodesById } from '../../ui/cluster.ts';
 import { Icon } from '../../ui/icon.tsx';
 import { Status } from '../../ui/status.tsx';
@@ -32,8 +33,8 @@ function Card({ slot }: { readonly slot: Slot }): JSX.Element {
       </span>
       <span class="clip muted small">
         {hostOf(slot)} ·{' '}
-        {task.restartCount > 0 ? (
-          counted(task.restartCount, 'restart')
+        {restartCountOf(task) > 0 ? (
+          counted(restartCountOf(task), 'restart')
         ) : (
           <Time atMs={task.status?.runningAtMs || (task.status?.changedAtMs ?? 0)} />
         )}

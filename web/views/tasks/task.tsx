@@ -8,7 +8,7 @@ import { call, live, useQuery } from '../../api/index.ts';
 import { tsctl } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
 import type { Params } from '../../model/paths.ts';
-import { hasEnded, hasFailed, taskReason } from '../../model/states.ts';
+import { hasEnded, hasFailed, taskReason, restartCountOf } from '../../model/states.ts';
 import { NodeLink } from '../../ui/links.tsx';
 import { Facts, Page, Section } from '../../ui/page.tsx';
 import { Loaded, Missing } from '../../ui/states.tsx';
@@ -64,7 +64,7 @@ function TaskPage({ task }: { readonly task: Task }): JSX.Element {
             Created: <Time atMs={task.meta?.createdAtMs ?? 0} />,
             Started: runningAtMs > 0 && <Time atMs={runningAtMs} />,
             Ended: hasEnded(task) && <Time atMs={status?.changedAtMs ?? 0} />,
-            Restarts: task.restartCount > 0 && task.restartCount,
+            Restarts: restartCountOf(task) > 0 && restartCountOf(task),
             Reason: !hasFailed(task) && taskReason(task) && <Message text={taskReason(task)} />,
           }}
         />

@@ -1,7 +1,7 @@
 import { ClusterError } from '#lib';
 import type { ExecProcess } from '#proto';
 import type { OciSpec } from '../oci/oci-types.ts';
-import { resolveUser } from '../oci/user.ts';
+import { resolveUser, withHome } from '../oci/user.ts';
 import type { UserFiles } from '../oci/user.ts';
 
 type ProcessSpec = OciSpec['process'];
@@ -31,7 +31,10 @@ export function processFor(
   return {
     ...first,
     args,
-    env: [...env.values()],
+    env:
+      user === '' || own.uid === 0
+        ? [...env.values()]
+        : withHome([...env.values()], own.uid, files),
     cwd: workingDirectory === '' ? first.cwd : workingDirectory,
     user: own,
     capabilities: { bounding, effective: granted, permitted: granted },

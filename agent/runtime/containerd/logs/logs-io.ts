@@ -160,7 +160,13 @@ export class ContainerLogs implements LogStore {
    * Lines of both streams by time. With `follow` it ends with the container, after all of its output. NOT_FOUND if the
    * container was never started or its log was removed.
    */
-  async *read(id: string, options: LogOptions, signal: AbortSignal): AsyncGenerator<LogRecord> {
+  async *read(
+    id: string,
+    options: LogOptions,
+    signal: AbortSignal,
+    mayRestart = (): boolean => false,
+  ): AsyncGenerator<LogRecord> {
+    const mayGrow = (): boolean => this.#live.has(id) || mayRestart();
     if (!this.wasOpened(id))
       throw new ClusterError('NOT_FOUND', `no log of container ${id} on this host`);
     const wakeup = new Wakeup();
@@ -168,7 +174,7 @@ export class ContainerLogs implements LogStore {
     try {
       const ends = this.#ends(id);
       const readers = await this.#open(id, options, ends);
-      let isLast = !options.follow || !this.#live.has(id);
+      let isLast = !options.follow || !mayGrow();
       const selection = new LogSelection(options, await this.#surplus(id, options, ends));
       for (;;) {
         const until = options.follow ? undefined : ends;
@@ -178,7 +184,7 @@ export class ContainerLogs implements LogStore {
         }
         if (isLast) return;
         await this.#more(wakeup, signal);
-        if (this.#live.has(id)) continue;
+        if (mayGrow()) continue;
         await sleep(this.#options.clock, outputDrainMs, signal);
         isLast = true;
       }

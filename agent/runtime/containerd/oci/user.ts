@@ -94,3 +94,9 @@ export function resolveUser(
   // Includes the primary group, so that a process that changes its group keeps access to its files.
   return { uid, gid, additionalGids: [...new Set([gid, ...additional])] };
 }
+
+/** The OCI runtime sets HOME from /etc/passwd. For a user who is not in it, runc sets `/`, and crun nothing. */
+export function withHome(env: readonly string[], uid: number, files: UserFiles): readonly string[] {
+  const isKnown = parsePasswd(files.passwd).some((one) => one.uid === uid);
+  return isKnown || env.some((one) => one.startsWith('HOME=')) ? env : [...env, 'HOME=/'];
+}
