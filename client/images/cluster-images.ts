@@ -15,9 +15,12 @@ export interface ClusterImage {
   readonly loadedAtMs: number;
 }
 
-/** Newest first. Nodes that do not answer are left out, unless none does. */
-export async function clusterImages(connection: Connection): Promise<readonly ClusterImage[]> {
-  const { nodes } = await connection.call(ControlService.listImages);
+/** Newest first. Nodes that do not answer are left out, unless none does. `nodeRefs`: default all. */
+export async function clusterImages(
+  connection: Connection,
+  nodeRefs: readonly string[] = [],
+): Promise<readonly ClusterImage[]> {
+  const { nodes } = await connection.call(ControlService.listImages, { nodeRefs });
   if (nodes.length > 0 && nodes.every(({ error }) => error !== ''))
     throw new ClusterError('UNAVAILABLE', `no node lists its images: ${nodes[0]?.error}`);
   const copies = nodes.flatMap(({ nodeId, images }) => images.map((one) => ({ ...one, nodeId })));

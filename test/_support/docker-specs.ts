@@ -1,5 +1,6 @@
 /** Random service specs with every field of Docker's API 1.51, and what it means that one has survived. */
 import fc from 'fast-check';
+import { isZero } from '#gateway/docker/http/schema';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -210,6 +211,9 @@ const maps = /\.(?:Labels|Sysctls|Options)$/;
 
 /** The paths of the fields in `written` that `read` does not have with that value. Go cannot tell a zero value from none. */
 export function lostFields(written: unknown, read: unknown, path = ''): readonly string[] {
+  // Swarm does not keep these either.
+  if (path.endsWith('.Consistency') || (path.endsWith('.BindOptions') && isZero(written)))
+    return [];
   if (typeof written !== 'object' || written === null) {
     // Docker, too, fills in the default for an empty string.
     const isUnset = !written && !pointers.test(path) && (!read || written === '');

@@ -1,34 +1,25 @@
 /** Containers as Docker lists and inspects them. Pure. */
 import type { Ms } from '#lib';
-import { HealthState, MountKind, PublishMode } from '#proto';
-import type { Mount, PortConfig } from '#proto';
+import { HealthState } from '#proto';
+import type { PortConfig } from '#proto';
 import { timeText } from '../http/times.ts';
-import { addressesWithPrefix } from '../objects/network-json.ts';
+import { addressesWithPrefix, endpointIdOf } from '../objects/network-json.ts';
 import type { NetworksById } from '../objects/network-json.ts';
-import { familiarImage, mountKinds, nameIn, networkIdOf, protocols } from '../specs/names.ts';
-import { shownSpec } from '../specs/notes.ts';
-import { taskToDocker } from '../specs/to-docker.ts';
-import { exitCodeOf, hasRunFlag, stateOf, statusOf } from './container.ts';
+import { networkIdOf } from '../specs/names.ts';
+import { shownMounts } from '../specs/task-socket.ts';
+import { bindingsJson, commandFields, configJson, exposedPorts } from './config-json.ts';
+import { hostConfigJson, hostPorts, imageOf, labelsOf } from './config-json.ts';
+import { networkModeOf, portKey } from './config-json.ts';
+import { exitCodeOf, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
+import { mountPoints } from './mounts-json.ts';
+import { writtenOf } from './written.ts';
+import type { Written } from './written.ts';
 
-export function labelsOf({ main, task, job, name }: Container): Readonly<Record<string, string>> {
-  const own = Object.entries(main.labels).filter(([key]) => !key.includes('.tessera.io/'));
-  if (job !== undefined || task === undefined) return Object.fromEntries(own);
-  return {
-    ...Object.fromEntries(own),
-    'com.docker.swarm.node.id': task.nodeId,
-    'com.docker.swarm.service.id': task.serviceId,
-    'com.docker.swarm.service.name': task.serviceName,
-    'com.docker.swarm.task': '',
-    'com.docker.swarm.task.id': task.id,
-    'com.docker.swarm.task.name': name,
-  };
-}
-
-/** Empty if the cluster has not resolved the name. */
+/** Empty if the cluster has not resolved the name, and no node had the image when the container was created. */
 export const imageIdOf = ({ task, job, main }: Container): string =>
   (task ?? job)?.imageDigests.find(({ image }) => image === main.image)?.digest ||
-  (main.image.split('@')[1] ?? '');
+  (main.image.split('@')[1] ?? writtenOf({ job }).image.Id ?? '');
 
 const healthNames = {
   [HealthState.STARTING]: 'starting',
@@ -75,45 +66,46 @@ function statusText(container: Container, nowMs: Ms): string {
   return `Up ${ageText(nowMs - startedAtMs)}${note}`;
 }
 
-/** As in Docker, the ports of the routing mesh belong to the service. */
-const hostPorts = (ports: readonly PortConfig[] = []): readonly PortConfig[] =>
-  ports.filter(({ mode }) => mode === PublishMode.HOST);
-
-export const openPorts = (container: Container): readonly PortConfig[] =>
+const openPorts = (container: Container): readonly PortConfig[] =>
   stateOf(container) === 'running' ? hostPorts(container.task?.status?.ports) : [];
 
-export const protocolOf = ({ protocol }: PortConfig): string =>
-  nameIn(protocols, protocol) ?? 'tcp';
-
-function bindingsJson(ports: readonly PortConfig[], anyAddress: string) {
-  const groups = Map.groupBy(ports, (port) => `${port.targetPort}/${protocolOf(port)}`);
-  const binding = ({ hostIp, publishedPort }: PortConfig) => ({
-    HostIp: hostIp || anyAddress,
-    HostPort: String(publishedPort || ''),
-  });
-  return Object.fromEntries([...groups].map(([key, own]) => [key, own.map(binding)]));
+/** The ports of a running container that are exposed, but not published. */
+function closedPorts(container: Container, written: Written): readonly string[] {
+  const open = new Set(openPorts(container).map(portKey));
+  const exposed = stateOf(container) === 'running' ? exposedPorts(container, written) : [];
+  return exposed.filter((key) => !open.has(key));
 }
 
-function mountJson({ kind, source, target, isReadOnly }: Mount) {
-  const isVolume = kind === MountKind.VOLUME || kind === MountKind.CLUSTER;
-  return {
-    Type: isVolume ? 'volume' : nameIn(mountKinds, kind),
-    ...(isVolume ? { Name: source, Source: '', Driver: 'local' } : { Source: source }),
-    Destination: target,
-    Mode: '',
-    RW: !isReadOnly,
-    Propagation: kind === MountKind.BIND ? 'rprivate' : '',
+export interface ListedPort {
+  readonly IP?: string;
+  readonly PrivatePort: number;
+  readonly PublicPort?: number;
+  readonly Type: string;
+}
+
+export function listedPorts(
+  container: Container,
+  written = writtenOf(container),
+): readonly ListedPort[] {
+  const portOf = (key: string): ListedPort => {
+    const [port, Type = ''] = key.split('/');
+    return { PrivatePort: Number(port) || 0, Type };
   };
+  return [
+    ...openPorts(container).map((port) => ({
+      IP: port.hostIp || '0.0.0.0',
+      ...portOf(portKey(port)),
+      PublicPort: port.publishedPort,
+    })),
+    ...closedPorts(container, written).map(portOf),
+  ];
 }
 
-function endpointJson(id: string, addresses: readonly string[], aliases: readonly string[] = []) {
+function addressFields(addresses: readonly string[]) {
   const split = (isV6: boolean): readonly string[] =>
     addresses.find((one) => one.includes(':') === isV6)?.split('/') ?? [];
   const [[address = '', length = 0], [addressV6 = '', lengthV6 = 0]] = [split(false), split(true)];
   return {
-    NetworkID: id,
-    EndpointID: '',
-    Aliases: aliases,
     Gateway: '',
     IPAddress: address,
     IPPrefixLen: Number(length),
@@ -128,9 +120,8 @@ function endpointJson(id: string, addresses: readonly string[], aliases: readonl
 export function endpointsOf(container: Container, networks: NetworksById) {
   const { spec, task } = container;
   const isUp = stateOf(container) === 'running';
-  const wanted = spec.networks.length > 0 ? spec.networks : [{ network: 'bridge', aliases: [] }];
   const ids = new Set([
-    ...wanted.map(({ network }) => network),
+    ...(spec.networks.length > 0 ? spec.networks.map(({ network }) => network) : ['bridge']),
     ...(task?.networks.map(({ networkId }) => networkId) ?? []),
   ]);
   const entries = [...ids].map((id) => {
@@ -138,39 +129,47 @@ export function endpointsOf(container: Container, networks: NetworksById) {
     const given = task?.networks.find(({ networkId }) => networkId === id);
     const onBridge = id === 'bridge' ? [task?.status?.address ?? ''] : [];
     const addresses = given === undefined ? onBridge : addressesWithPrefix(network, given);
-    const { aliases } = wanted.find((one) => one.network === id) ?? {};
-    const endpoint = endpointJson(networkIdOf(id), isUp ? addresses : [], aliases);
+    const { aliases = [], addresses: [IPv4Address] = [] } =
+      spec.networks.find((one) => one.network === id) ?? {};
+    const names = [container.name, ...aliases, container.id.slice(0, 12), spec.hostname];
+    const endpoint = {
+      NetworkID: networkIdOf(id),
+      EndpointID: isUp ? endpointIdOf(container.id, networkIdOf(id)) : '',
+      IPAMConfig: IPv4Address === undefined ? null : { IPv4Address },
+      Aliases: aliases.length === 0 ? null : aliases,
+      DNSNames: network === undefined ? null : [...new Set(names.filter(Boolean))],
+      ...{ Links: null, DriverOpts: null, GwPriority: 0 },
+      ...addressFields(isUp ? addresses : []),
+    };
     return [network?.spec?.name ?? id, endpoint] as const;
   });
   return Object.fromEntries(entries);
 }
 
-const commandOf = ({ main }: Container): readonly string[] => [...main.command, ...main.args];
-
-const imageOf = ({ main, job }: Container): string =>
-  job === undefined ? familiarImage(main.image) : main.image;
+function commandOf(container: Container, written: Written): readonly string[] {
+  const { Entrypoint, Cmd } = commandFields(container, written);
+  return [...(Entrypoint ?? []), ...(Cmd ?? [])];
+}
 
 export function summaryJson(container: Container, networks: NetworksById, nowMs: Ms) {
+  const written = writtenOf(container);
   const Networks = endpointsOf(container, networks);
   return {
     Id: container.id,
     Names: [`/${container.name}`],
-    Image: imageOf(container),
+    Image: imageOf(container, written),
     ImageID: imageIdOf(container),
-    Command: commandOf(container).join(' '),
+    Command: commandOf(container, written)
+      .map((word, at) => (at > 0 && word.includes(' ') ? `'${word}'` : word))
+      .join(' '),
     Created: Math.floor(container.createdAtMs / 1000),
-    Ports: openPorts(container).map((port) => ({
-      IP: port.hostIp || '0.0.0.0',
-      PrivatePort: port.targetPort,
-      PublicPort: port.publishedPort,
-      Type: protocolOf(port),
-    })),
-    Labels: labelsOf(container),
+    Ports: listedPorts(container, written),
+    Labels: labelsOf(container, written),
     State: stateOf(container),
     Status: statusText(container, nowMs),
-    HostConfig: { NetworkMode: Object.keys(Networks)[0] },
+    HostConfig: { NetworkMode: networkModeOf(Networks, written) },
     NetworkSettings: { Networks },
-    Mounts: container.main.mounts.map(mountJson),
+    Mounts: mountPoints(shownMounts(container.main), written.given),
   };
 }
 
@@ -202,16 +201,11 @@ function stateJson(container: Container) {
   };
 }
 
-export function inspectJson(container: Container, networks: NetworksById) {
-  const { spec, main, task, job } = container;
-  const shown = taskToDocker(task?.serviceName ?? container.name, spec, []).ContainerSpec ?? {};
+export function inspectJson(container: Container, networks: NetworksById, written: Written) {
   const Networks = endpointsOf(container, networks);
-  const ports = hostPorts(job?.spec?.endpoint?.ports ?? task?.ports);
-  const PortBindings = bindingsJson(ports, '');
-  const [Path = '', ...Args] = commandOf(container);
-  const hasInput = hasRunFlag(container, 'stdin');
-  const logs = job?.spec && shownSpec(job.spec, []).TaskTemplate?.LogDriver;
-  const { limits, reservations, memorySwapBytes = 0 } = spec.resources ?? {};
+  const [Path = '', ...Args] = commandOf(container, written);
+  const closed = closedPorts(container, written).map((key) => [key, null] as const);
+  const { IPAddress = '', IPPrefixLen = 0, EndpointID = '' } = Networks['bridge'] ?? {};
   return {
     Id: container.id,
     Name: `/${container.name}`,
@@ -220,59 +214,26 @@ export function inspectJson(container: Container, networks: NetworksById) {
     Args,
     State: stateJson(container),
     Image: imageIdOf(container),
-    RestartCount: task?.status?.localRestarts?.count ?? 0,
+    RestartCount: container.task?.status?.localRestarts?.count ?? 0,
     Driver: 'overlayfs',
+    GraphDriver: { Name: 'overlayfs', Data: null },
     Platform: 'linux',
+    // The container's files are not on the client's node in general.
+    ...{ ResolvConfPath: '', HostnamePath: '', HostsPath: '', LogPath: '' },
+    ...{ MountLabel: '', ProcessLabel: '', ExecIDs: null },
+    AppArmorProfile: container.main.security?.apparmorProfile ?? '',
     HostConfig: {
-      NetworkMode: Object.keys(Networks)[0],
-      PortBindings,
-      RestartPolicy: { Name: 'no', MaximumRetryCount: 0 },
-      AutoRemove: hasRunFlag(container, 'rm'),
-      LogConfig: { Type: logs?.Name || 'json-file', Config: logs?.Options ?? {} },
-      Mounts: shown.Mounts,
-      CapAdd: main.capabilityAdd,
-      CapDrop: main.capabilityDrop,
-      Dns: spec.dns?.nameservers ?? [],
-      DnsOptions: spec.dns?.options ?? [],
-      DnsSearch: spec.dns?.search ?? [],
-      ExtraHosts: spec.hosts,
-      GroupAdd: main.groups,
-      Privileged: main.isPrivileged,
-      ReadonlyRootfs: main.isReadOnly,
-      Init: shown.Init,
-      Sysctls: shown.Sysctls,
-      Ulimits: shown.Ulimits,
-      OomScoreAdj: main.oomScoreAdj,
-      Memory: limits?.memoryBytes ?? 0,
-      MemoryReservation: reservations?.memoryBytes ?? 0,
-      MemorySwap: memorySwapBytes,
-      NanoCpus: limits?.cpuNano ?? 0,
-      PidsLimit: limits?.pids || null,
+      ...hostConfigJson(container, written),
+      NetworkMode: networkModeOf(Networks, written),
     },
-    Mounts: main.mounts.map(mountJson),
-    Config: {
-      Hostname: spec.hostname || (task?.id.slice(0, 12) ?? ''),
-      User: main.user,
-      AttachStdin: hasInput && main.isAttached,
-      AttachStdout: main.isAttached,
-      AttachStderr: main.isAttached,
-      ExposedPorts: Object.fromEntries(Object.keys(PortBindings).map((key) => [key, {}])),
-      Tty: main.tty,
-      OpenStdin: hasInput,
-      StdinOnce: hasInput,
-      Env: main.env,
-      Cmd: shown.Args ?? null,
-      Entrypoint: shown.Command ?? null,
-      Healthcheck: shown.Healthcheck,
-      Image: imageOf(container),
-      WorkingDir: main.workingDirectory,
-      Labels: labelsOf(container),
-      StopSignal: shown.StopSignal,
-      StopTimeout: main.stopGracePeriodMs && Math.ceil(main.stopGracePeriodMs / 1000),
-    },
+    Mounts: mountPoints(shownMounts(container.main), written.given),
+    Config: configJson(container, written),
     NetworkSettings: {
-      Ports: bindingsJson(openPorts(container), '0.0.0.0'),
-      IPAddress: Networks['bridge']?.IPAddress ?? '',
+      ...{ Bridge: '', SandboxID: '', SandboxKey: '', HairpinMode: false },
+      ...{ LinkLocalIPv6Address: '', LinkLocalIPv6PrefixLen: 0 },
+      ...{ SecondaryIPAddresses: null, SecondaryIPv6Addresses: null },
+      ...{ ...addressFields([]), IPAddress, IPPrefixLen, EndpointID },
+      Ports: { ...bindingsJson(openPorts(container), '0.0.0.0'), ...Object.fromEntries(closed) },
       Networks,
     },
   };

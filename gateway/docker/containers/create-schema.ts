@@ -1,4 +1,4 @@
-/** The body of `POST /containers/create`. `struct` refuses every other field by name, unless it has its zero value. */
+/** The body of `POST /containers/create`. Each `struct` ends with Docker's fields that a task cannot have. */
 import * as v from 'valibot';
 import { integer, struct } from '../http/schema.ts';
 import { textMap } from '../specs/schema.ts';
@@ -18,72 +18,86 @@ const command = v.union([
 const asInService = v.unknown();
 const keys = v.record(text, v.unknown());
 
-const hostConfig = struct({
-  AutoRemove: flag,
-  Binds: texts,
-  Mounts: v.array(asInService),
-  Tmpfs: textMap,
-  NetworkMode: text,
-  PortBindings: v.record(text, v.nullable(v.array(struct({ HostIp: text, HostPort: text })))),
-  PublishAllPorts: flag,
-  RestartPolicy: struct({ Name: text, MaximumRetryCount: integer() }),
-  LogConfig: struct({ Type: text, Config: textMap }),
-  ConsoleSize: consoleSize,
-  CapAdd: texts,
-  CapDrop: texts,
-  Dns: texts,
-  DnsOptions: texts,
-  DnsSearch: texts,
-  ExtraHosts: texts,
-  GroupAdd: texts,
-  Init: flag,
-  Isolation: text,
-  OomScoreAdj: asInService,
-  Privileged: flag,
-  ReadonlyRootfs: flag,
-  SecurityOpt: texts,
-  Sysctls: textMap,
-  Ulimits: asInService,
-  Devices: v.array(struct({ PathOnHost: text, PathInContainer: text, CgroupPermissions: text })),
-  Memory: integer(),
-  MemoryReservation: integer(),
-  MemorySwap: integer(-1),
-  MemorySwappiness: integer(-1),
-  NanoCpus: integer(),
-  PidsLimit: integer(-1),
-  ShmSize: integer(),
-  // The client writes this file.
-  ContainerIDFile: text,
-});
+const hostConfig = struct(
+  {
+    AutoRemove: flag,
+    Binds: texts,
+    Mounts: v.array(asInService),
+    Tmpfs: textMap,
+    NetworkMode: text,
+    PortBindings: v.record(text, v.nullable(v.array(struct({ HostIp: text, HostPort: text })))),
+    PublishAllPorts: flag,
+    RestartPolicy: struct({ Name: text, MaximumRetryCount: integer() }),
+    LogConfig: struct({ Type: text, Config: textMap }),
+    ConsoleSize: consoleSize,
+    CapAdd: texts,
+    CapDrop: texts,
+    Dns: texts,
+    DnsOptions: texts,
+    DnsSearch: texts,
+    ExtraHosts: texts,
+    GroupAdd: texts,
+    Init: flag,
+    Isolation: text,
+    OomScoreAdj: asInService,
+    Privileged: flag,
+    ReadonlyRootfs: flag,
+    SecurityOpt: texts,
+    Sysctls: textMap,
+    Ulimits: asInService,
+    Devices: v.array(struct({ PathOnHost: text, PathInContainer: text, CgroupPermissions: text })),
+    Memory: integer(),
+    MemoryReservation: integer(),
+    MemorySwap: integer(-1),
+    MemorySwappiness: integer(-1),
+    NanoCpus: integer(),
+    PidsLimit: integer(-1),
+    ShmSize: integer(),
+    // The client writes this file.
+    ContainerIDFile: text,
+  },
+  `VolumeDriver VolumesFrom Annotations Links Cgroup CgroupParent CgroupnsMode IpcMode PidMode UTSMode
+  UsernsMode StorageOpt Runtime MaskedPaths ReadonlyPaths Capabilities CpuShares CpuPeriod CpuQuota
+  CpuRealtimePeriod CpuRealtimeRuntime CpusetCpus CpusetMems CpuCount CpuPercent BlkioWeight
+  BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps
+  IOMaximumIOps IOMaximumBandwidth DeviceCgroupRules DeviceRequests KernelMemory KernelMemoryTCP
+  DiskQuota OomKillDisable`,
+);
 
-const endpoint = struct({
-  Aliases: texts,
-  IPAMConfig: struct({ IPv4Address: text }),
-});
+const endpoint = struct(
+  {
+    Aliases: texts,
+    IPAMConfig: struct({ IPv4Address: text }, 'IPv6Address LinkLocalIPs'),
+  },
+  'Links MacAddress DriverOpts GwPriority',
+);
 
-export const createSchema = struct({
-  Image: text,
-  Cmd: command,
-  Entrypoint: command,
-  Env: texts,
-  Labels: textMap,
-  Hostname: text,
-  User: text,
-  WorkingDir: text,
-  Tty: flag,
-  OpenStdin: flag,
-  StdinOnce: flag,
-  AttachStdin: flag,
-  AttachStdout: flag,
-  AttachStderr: flag,
-  ExposedPorts: keys,
-  Volumes: keys,
-  Healthcheck: asInService,
-  StopSignal: text,
-  StopTimeout: integer(0, 1e6),
-  NetworkDisabled: flag,
-  HostConfig: hostConfig,
-  NetworkingConfig: struct({ EndpointsConfig: v.record(text, v.nullable(endpoint)) }),
-});
+export const createSchema = struct(
+  {
+    Image: text,
+    Cmd: command,
+    Entrypoint: command,
+    Env: texts,
+    Labels: textMap,
+    Hostname: text,
+    User: text,
+    WorkingDir: text,
+    Tty: flag,
+    OpenStdin: flag,
+    StdinOnce: flag,
+    AttachStdin: flag,
+    AttachStdout: flag,
+    AttachStderr: flag,
+    ExposedPorts: keys,
+    Volumes: keys,
+    Healthcheck: asInService,
+    StopSignal: text,
+    StopTimeout: integer(0, 1e6),
+    NetworkDisabled: flag,
+    HostConfig: hostConfig,
+    NetworkingConfig: struct({ EndpointsConfig: v.record(text, v.nullable(endpoint)) }),
+  },
+  'Domainname MacAddress',
+);
 
 export type CreateBody = v.InferOutput<typeof createSchema>;

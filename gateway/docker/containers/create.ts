@@ -1,5 +1,6 @@
 /** `docker create`: stores a job that does not run yet. */
-import { clusterImages, imagesNamed } from '#client/images/cluster-images';
+import { clusterImages, findImage, imagesNamed } from '#client/images/cluster-images';
+import type { FoundImage } from '#client/images/cluster-images';
 import { listNodes } from '#client/lists';
 import { hasCode } from '#lib';
 import { ControlService, LocalService, MountKind, Placement, TaskSpec } from '#proto';
@@ -23,7 +24,9 @@ import { warningsOf } from '../specs/from-docker.ts';
 import { createSchema } from './create-schema.ts';
 import { ifFound } from './find.ts';
 import { containerIdOf } from './ids.ts';
+import { settingsOfImage } from './image-settings.ts';
 import { asService, jobSpec } from './job-spec.ts';
+import { withWritten } from './written.ts';
 
 /** Whether it uses something of its host, which for Docker's clients is the one that they are connected to. */
 function needsThisNode({ task, endpoint }: ServiceSpec): boolean {
@@ -111,15 +114,26 @@ async function placed(request: DockerRequest, spec: ServiceSpec): Promise<Servic
   return { ...spec, task: TaskSpec.create({ ...spec.task, placement }) };
 }
 
+/** The image that nodes have under this name or ID, and a name for it in a spec. */
+async function knownImage({ connection }: DockerRequest, ref: string) {
+  const all = (await unlessRefused(clusterImages(connection))) ?? [];
+  const [named] = imagesNamed(all, ref);
+  const id = `sha256:${ref.replace(/^sha256:/, '')}`;
+  const isId = id.length > 10 && all.some(({ digest }) => digest.startsWith(id));
+  if (named !== undefined || !isId) return { known: named, Image: ref };
+  const known = findImage(all, ref);
+  return { known, Image: `${known.name.replace(/@.*/, '')}@${known.digest}` };
+}
+
 /**
  * Whether nodes use the image that they have under this name, without asking its registry. 404 if no node can get it: the
  * client then pulls it, with its own credentials.
  */
-async function isPulled(request: DockerRequest, image: string): Promise<boolean> {
-  const [known] = imagesNamed(
-    (await unlessRefused(clusterImages(request.connection))) ?? [],
-    image,
-  );
+async function isPulled(
+  request: DockerRequest,
+  image: string,
+  known: FoundImage | undefined,
+): Promise<boolean> {
   if (known !== undefined) return known.loadedAtMs === 0;
   if (image.includes('@')) return false;
   try {
@@ -134,13 +148,15 @@ async function isPulled(request: DockerRequest, image: string): Promise<boolean>
 export async function createContainer(request: DockerRequest): Promise<Reply> {
   const given = await request.json(createSchema);
   const name = request.query.text('name').replace(/^\//, '');
-  const common = asService(given);
+  const { known, Image } = await knownImage(request, given.Image ?? '');
+  const common = asService({ ...given, Image });
   const wanted = jobSpec(name, given, common);
   const check = (): unknown => checkedServiceSpec({ ...wanted, name: name || 'unnamed' });
   check();
-  const isImageUnresolved = await isPulled(request, given.Image ?? '');
+  const isImageUnresolved = await isPulled(request, Image, known);
+  const image = known === undefined ? {} : await settingsOfImage(request, known);
   await createMountedVolumes(request, common.TaskTemplate?.ContainerSpec?.Mounts ?? [], check);
-  const spec = await placed(request, wanted);
+  const spec = await placed(request, withWritten(wanted, { given, image }));
   const created = afterRemovals(
     request,
     ({ spec: other }) => other?.name.toLowerCase() === name.toLowerCase(),

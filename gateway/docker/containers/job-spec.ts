@@ -137,7 +137,7 @@ export function asService(given: CreateBody): DockerSpec {
   });
 }
 
-function securityOf({ SecurityOpt = [] }: HostConfig): SecurityOptions | undefined {
+export function securityOf({ SecurityOpt = [] }: HostConfig): SecurityOptions | undefined {
   let security = SecurityOptions.create();
   for (const option of SecurityOpt) {
     const [, key, value = 'true'] = /^([^=:]*)(?:[=:](.*))?$/s.exec(option) ?? [];
@@ -154,7 +154,7 @@ function securityOf({ SecurityOpt = [] }: HostConfig): SecurityOptions | undefin
   return unlessZero(security);
 }
 
-function portsOf({ PortBindings = {} }: HostConfig): readonly PortConfig[] {
+export function portsOf({ PortBindings = {} }: HostConfig): readonly PortConfig[] {
   return Object.entries(PortBindings).flatMap(([key, bindings]) => {
     const [, port, protocol = 'tcp'] = /^(\d{1,5})(?:\/(tcp|udp|sctp))?$/.exec(key) ?? [];
     if (port === undefined) throw badRequest(`invalid port '${key}': use PORT/PROTOCOL`);

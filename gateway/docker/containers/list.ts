@@ -5,11 +5,15 @@ import type { DockerRequest, Routes } from '../http/route.ts';
 import { networksById } from '../objects/network-json.ts';
 import type { NetworksById } from '../objects/network-json.ts';
 import { familiarImage } from '../specs/names.ts';
-import { endpointsOf, healthOf, imageIdOf, inspectJson, labelsOf } from './container-json.ts';
-import { openPorts, protocolOf, summaryJson } from './container-json.ts';
+import { labelsOf } from './config-json.ts';
+import { endpointsOf, healthOf, imageIdOf, inspectJson } from './container-json.ts';
+import { listedPorts, summaryJson } from './container-json.ts';
 import { exitCodeOf, stateOf } from './container.ts';
 import type { Container } from './container.ts';
 import { findContainer, listContainers } from './find.ts';
+import { settingsOnNode } from './image-settings.ts';
+import { writtenOf } from './written.ts';
+import type { Written } from './written.ts';
 
 const filterNames = [
   ...(['ancestor', 'before', 'since', 'exited', 'expose', 'publish', 'health'] as const),
@@ -23,11 +27,11 @@ const allowedValues = [
   ['publish', /^\d+(?:-\d+)?(?:\/\w+)?$/],
 ] as const;
 
-function hasPort(container: Container, field: 'targetPort' | 'publishedPort', text: string) {
+function hasPort(container: Container, field: 'PrivatePort' | 'PublicPort', text: string) {
   const [range = '', protocol = 'tcp'] = text.split('/');
   const [first = 0, last = first] = range.split('-').map(Number);
-  return openPorts(container).some(
-    (port) => protocolOf(port) === protocol && port[field] >= first && port[field] <= last,
+  return listedPorts(container).some(
+    ({ Type, [field]: port = -1 }) => Type === protocol && port >= first && port <= last,
   );
 }
 
@@ -57,15 +61,15 @@ function selected(
     isTask !== (one.job !== undefined) &&
     filters.prefix('id', one.id) &&
     filters.pattern('name', one.name, `/${one.name}`) &&
-    filters.labels('label', labelsOf(one)) &&
+    (!filters.has('label') || filters.labels('label', labelsOf(one))) &&
     filters.equals('status', stateOf(one)) &&
     filters.equals('health', healthOf(one)) &&
     filters.any(
       'exited',
       (code) => stateOf(one) === 'exited' && Number(code) === exitCodeOf(one),
     ) &&
-    filters.any('expose', (text) => hasPort(one, 'targetPort', text)) &&
-    filters.any('publish', (text) => hasPort(one, 'publishedPort', text)) &&
+    filters.any('expose', (text) => hasPort(one, 'PrivatePort', text)) &&
+    filters.any('publish', (text) => hasPort(one, 'PublicPort', text)) &&
     filters.equals(
       'volume',
       ...one.main.mounts.flatMap(({ source, target }) => [source, target]),
@@ -92,6 +96,14 @@ function refuseSize({ query }: DockerRequest): void {
 const networksOf = async ({ connection }: DockerRequest): Promise<NetworksById> =>
   (await unlessRefused(networksById(connection))) ?? new Map();
 
+/** The settings of the image are in the notes, unless it is a task of a service or no node had the image at first. */
+async function withImage(request: DockerRequest, container: Container): Promise<Written> {
+  const written = writtenOf(container);
+  const [digest, nodeId = ''] = [imageIdOf(container), container.task?.nodeId];
+  if (written.image.Id === digest || digest === '' || nodeId === '') return written;
+  return { ...written, image: await settingsOnNode(request, digest, nodeId) };
+}
+
 export const listRoutes: Routes = {
   async 'GET /containers/json'(request) {
     refuseSize(request);
@@ -104,6 +116,7 @@ export const listRoutes: Routes = {
     refuseSize(request);
     const container = await findContainer(request);
     const hasNetworks = container.spec.networks.length + (container.task?.networks.length ?? 0) > 0;
-    return json(inspectJson(container, hasNetworks ? await networksOf(request) : new Map()));
+    const networks = hasNetworks ? await networksOf(request) : new Map();
+    return json(inspectJson(container, networks, await withImage(request, container)));
   },
 };

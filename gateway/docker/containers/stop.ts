@@ -9,7 +9,7 @@ import type { Reply } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { isPruned, untilMsOf } from '../objects/prune-filters.ts';
 import { stopGracePeriodMs } from '../specs/names.ts';
-import { labelsOf } from './container-json.ts';
+import { labelsOf } from './config-json.ts';
 import { exitCodeOf, hasRunFlag, isUnstarted, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
 import { findContainer, findRunning, ifFound, isRunning, listContainers } from './find.ts';

@@ -1,15 +1,9 @@
-/** Valibot schemas that read JSON as Go does, but refuse what they do not know. */
+/** Valibot schemas that read JSON as Go does. */
 import * as v from 'valibot';
 import { badRequest } from './errors.ts';
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-
-/** dockerode repeats the parameters of the query, and some options of its own, in the body. */
-const dockerodeOptions = new Set([
-  ...['version', 'registryAuthFrom', 'rollback', 'name', 'platform', 'hijack', 'stdin'],
-  ...['rotateWorkerToken', 'rotateManagerToken', 'rotateManagerUnlockKey'],
-]);
 
 /** Whether it is what Go sends for a field that nobody has set. */
 export function isZero(value: unknown, depth = 0): boolean {
@@ -19,16 +13,18 @@ export function isZero(value: unknown, depth = 0): boolean {
 }
 
 /**
- * A Go struct: names match in any case, and every field is optional, with `null` for a missing one. Other fields are refused
- * by name unless they have their zero value.
+ * A Go struct: names match in any case, and every field is optional, with `null` for a missing one. Fields that Docker does
+ * not have are ignored, as it does. `unsupported`: all of Docker's other fields, separated by spaces. They are refused by name
+ * unless they have their zero value.
  */
-export function struct<const Entries extends v.ObjectEntries>(entries: Entries) {
+export function struct<const Entries extends v.ObjectEntries>(entries: Entries, unsupported = '') {
   const names = new Map(Object.keys(entries).map((name) => [name.toLowerCase(), name]));
+  const refused = new Set(unsupported.toLowerCase().match(/\w+/g));
   const normalize = (input: Record<string, unknown>): Record<string, unknown> =>
     Object.fromEntries(
       Object.entries(input).flatMap(([key, value]) => {
         const name = names.get(key.toLowerCase());
-        const isIgnored = name === undefined && (isZero(value) || dockerodeOptions.has(key));
+        const isIgnored = name === undefined && (isZero(value) || !refused.has(key.toLowerCase()));
         return value === null || isIgnored ? [] : [[name ?? key, value]];
       }),
     );

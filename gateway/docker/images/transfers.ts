@@ -17,11 +17,12 @@ import { imageOf } from './images.ts';
 const archiveBytesMax = 2 ** 40;
 
 const text = v.string();
-const loginSchema = struct({
-  ...{ username: text, password: text, identitytoken: text, serveraddress: text },
-  // Clients repeat these from their configuration.
-  ...{ auth: text, email: text },
-});
+const loginSchema = struct(
+  {
+    ...{ username: text, password: text, identitytoken: text, serveraddress: text },
+  },
+  'registrytoken',
+);
 
 /** Passes on what has succeeded. The first failure is thrown when all nodes have ended. */
 async function* succeeded(all: AsyncIterable<ImageProgress>): AsyncGenerator<ImageProgress> {

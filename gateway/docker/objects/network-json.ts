@@ -3,6 +3,7 @@ import type { Connection } from '#client/connection';
 import { listNetworks } from '#client/lists';
 import { NetworkDriver, NetworkSpec } from '#proto';
 import type { Network, NetworkAddress, SubnetConfig } from '#proto';
+import { containerIdOf } from '../containers/ids.ts';
 import { metaJson, timeText } from '../http/times.ts';
 import { networkIdOf, nodeNetworks } from '../specs/names.ts';
 
@@ -10,6 +11,10 @@ export type NetworksById = ReadonlyMap<string, Network>;
 
 export const networksById = async (connection: Connection): Promise<NetworksById> =>
   new Map((await listNetworks(connection)).map((one) => [one.id, one]));
+
+/** Clients use it only to tell endpoints apart. */
+export const endpointIdOf = (containerId: string, networkId: string): string =>
+  containerId.slice(0, 32) + containerIdOf(networkId).slice(0, 32);
 
 export const mtuOption = 'com.docker.network.driver.mtu';
 

@@ -1,12 +1,13 @@
 /** The routes of networks. */
 import * as v from 'valibot';
-import { listNetworks, listServices, taskName } from '#client/lists';
+import { listNetworks, listServices } from '#client/lists';
 import { hasCode } from '#lib';
-import { ControlService, NetworkDriver, NetworkSpec, SubnetConfig, TaskState } from '#proto';
-import type { GetNetworkResponse, Service } from '#proto';
+import { ControlService, NetworkDriver, NetworkSpec, SubnetConfig } from '#proto';
+import type { GetNetworkResponse, Network, Service } from '#proto';
 import { HttpError } from '../../errors.ts';
-import { containerIdOf } from '../containers/ids.ts';
-import { badRequest, conflict, notFound, replacing } from '../http/errors.ts';
+import { endpointsOf } from '../containers/container-json.ts';
+import { isRunning, listContainers } from '../containers/find.ts';
+import { badRequest, conflict, notFound, replacing, unlessRefused } from '../http/errors.ts';
 import { empty, json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { struct } from '../http/schema.ts';
@@ -14,7 +15,7 @@ import { refuse, unsupportedField } from '../specs/refuse.ts';
 import { networkOfId } from '../specs/names.ts';
 import { textMap } from '../specs/schema.ts';
 import { afterRemovals } from './after-removals.ts';
-import { addressesWithPrefix, mtuOption, networkJson, nodeNetworksJson } from './network-json.ts';
+import { mtuOption, networkJson, nodeNetworksJson } from './network-json.ts';
 import type { NetworkJson } from './network-json.ts';
 import { isPruned, untilMsOf } from './prune-filters.ts';
 
@@ -85,14 +86,27 @@ const findNetwork = ({ connection, ref }: DockerRequest): Promise<GetNetworkResp
     notFound(`network ${ref} not found`),
   );
 
-/** The running tasks of all nodes. */
-function containersJson({ network, endpoints }: GetNetworkResponse): object {
-  const entries = endpoints.flatMap((one) => {
-    if (one.state !== TaskState.RUNNING || one.address === undefined) return [];
-    const [IPv4Address = '', IPv6Address = ''] = addressesWithPrefix(network, one.address);
-    const Name = `${taskName(one)}.${one.taskId}`;
-    const shown = { Name, EndpointID: '', MacAddress: '', IPv4Address, IPv6Address };
-    return [[containerIdOf(one.taskId), shown] as const];
+/** The running containers of all nodes. */
+async function containersJson(
+  request: DockerRequest,
+  id: string,
+  network?: Network,
+): Promise<object> {
+  const networks = new Map(network && [[id, network]]);
+  const all = (await unlessRefused(listContainers(request))) ?? [];
+  const entries = all.filter(isRunning).flatMap((one) => {
+    const own = Object.values(endpointsOf(one, networks)).find(({ NetworkID }) => NetworkID === id);
+    if (own === undefined) return [];
+    const withPrefix = (address: string, length: number): string =>
+      address && `${address}/${length || 32}`;
+    const shown = {
+      Name: one.name,
+      EndpointID: own.EndpointID,
+      MacAddress: own.MacAddress,
+      IPv4Address: withPrefix(own.IPAddress, own.IPPrefixLen),
+      IPv6Address: withPrefix(own.GlobalIPv6Address, own.GlobalIPv6PrefixLen),
+    };
+    return [[one.id, shown] as const];
   });
   return Object.fromEntries(entries);
 }
@@ -130,11 +144,14 @@ export const networkRoutes: Routes = {
     const scope = request.query.text('scope');
     const own = nodeNetworkOf(request.ref);
     // Services can use them, so clients look for them in both scopes.
-    if (own !== undefined) return json(scope === 'swarm' ? { ...own, Scope: scope } : own);
-    const found = await findNetwork(request);
-    if (found.network === undefined || !['', 'swarm'].includes(scope))
+    if (own !== undefined && scope === 'swarm') return json({ ...own, Scope: scope });
+    if (own !== undefined)
+      return json({ ...own, Containers: await containersJson(request, own.Id) });
+    const { network } = await findNetwork(request);
+    if (network === undefined || !['', 'swarm'].includes(scope))
       throw notFound(`network ${request.ref} not found`);
-    return json({ ...networkJson(found.network), Containers: containersJson(found) });
+    const Containers = await containersJson(request, network.id, network);
+    return json({ ...networkJson(network), Containers });
   },
 
   async 'POST /networks/create'(request) {

@@ -8,12 +8,12 @@ import type { NetworksById } from '../objects/network-json.ts';
 import { isSame } from '../specs/is-same.ts';
 import { shownSpec } from '../specs/notes.ts';
 import type { DockerSpec } from '../specs/schema.ts';
-import { portToDocker } from '../specs/to-docker.ts';
+import { asSwarmReturns, portToDocker } from '../specs/to-docker.ts';
 
 /** An autoscaled service has the number of replicas that it has now. */
 export function specOfService(service: Service): DockerSpec {
   const { spec = ServiceSpec.create(), imageDigests } = service;
-  const shown = shownSpec(spec, imageDigests);
+  const shown = asSwarmReturns(shownSpec(spec, imageDigests));
   if (spec.autoscale === undefined) return shown;
   return { ...shown, Mode: { Replicated: { Replicas: replicasOf(service) } } };
 }
@@ -73,7 +73,7 @@ export function serviceJson(service: Service, networks: NetworksById, counts?: S
     ID: service.id,
     ...metaJson(service.meta),
     Spec,
-    PreviousSpec: previousSpec && shownSpec(previousSpec, previousImageDigests),
+    PreviousSpec: previousSpec && asSwarmReturns(shownSpec(previousSpec, previousImageDigests)),
     Endpoint: endpointJson(service, Spec, networks),
     UpdateStatus: updateStatusJson(service),
     ServiceStatus: counts && {

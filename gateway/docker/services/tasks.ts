@@ -27,7 +27,7 @@ function statusJson({ id, serviceName, spec, status }: Task) {
     Timestamp: timeText(status?.changedAtMs ?? 0),
     State: stateText(status?.state ?? TaskState.NEW),
     Message: status?.message,
-    Err: status?.error || undefined,
+    Err: status?.error ? `${container?.exitCode ? 'task: ' : ''}${status.error}` : undefined,
     ContainerStatus: container && {
       ContainerID: containerIdOf(id),
       PID: container.exitCode === undefined ? container.pid : 0,

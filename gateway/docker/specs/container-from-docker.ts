@@ -140,6 +140,10 @@ function securityOf(given: DockerContainer['Privileges'] = {}): SecurityOptions 
   );
 }
 
+/** Docker also takes a name without `SIG`. */
+export const signalName = (given = ''): string =>
+  given.toUpperCase().replace(/^(?!SIG)(?=[A-Z])/, 'SIG');
+
 /** Without the host name, the hosts and the DNS settings, which belong to the task. */
 export function containerFromDocker(given: DockerContainer): ContainerSpec {
   const { Isolation = '', StopGracePeriod } = given;
@@ -157,7 +161,7 @@ export function containerFromDocker(given: DockerContainer): ContainerSpec {
     groups: given.Groups ?? [],
     security: securityOf(given.Privileges),
     hasInit: given.Init ?? false,
-    stopSignal: given.StopSignal ?? '',
+    stopSignal: signalName(given.StopSignal),
     stopGracePeriodMs: StopGracePeriod === undefined ? undefined : msOf(StopGracePeriod),
     tty: given.TTY ?? false,
     isReadOnly: given.ReadOnly ?? false,

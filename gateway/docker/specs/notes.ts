@@ -102,12 +102,17 @@ const usualNotes = new Map([
     .map((path) => [`TaskTemplate.${path}`, '[{}]'] as const),
 ]);
 
+/** Starts the names of the notes that are about a container of `docker create`. */
+export const containerNotePrefix = 'Container:';
+
 const meaningOf = (spec: DockerSpec): DockerSpec => specToDocker(specFromDocker(spec), []);
 
 /** What Docker's clients read. Whoever writes a spec can write any notes, so they count only if they keep its meaning. */
 export function shownSpec(spec: ServiceSpec, digests: readonly ImageDigest[]): DockerSpec {
   const plain = specToDocker(spec, digests);
-  const notes = Object.entries(spec.dockerNotes?.fields ?? {});
+  const notes = Object.entries(spec.dockerNotes?.fields ?? {}).filter(
+    ([path]) => !path.startsWith(containerNotePrefix),
+  );
   try {
     let shown: unknown = plain;
     for (const [path, text] of notes)

@@ -52,6 +52,15 @@ const mount = struct({
 const file = struct({ Name: text, UID: text, GID: text, Mode: uint32 });
 const limit = integer(-1);
 
+export const healthSchema = struct({
+  Test: texts,
+  Interval: nanoseconds,
+  Timeout: nanoseconds,
+  StartPeriod: nanoseconds,
+  StartInterval: nanoseconds,
+  Retries: uint32,
+});
+
 const container = struct({
   Image: text,
   Labels: textMap,
@@ -76,14 +85,7 @@ const container = struct({
   ReadOnly: flag,
   Mounts: v.array(mount),
   StopGracePeriod: nanoseconds,
-  Healthcheck: struct({
-    Test: texts,
-    Interval: nanoseconds,
-    Timeout: nanoseconds,
-    StartPeriod: nanoseconds,
-    StartInterval: nanoseconds,
-    Retries: uint32,
-  }),
+  Healthcheck: healthSchema,
   Hosts: texts,
   DNSConfig: struct({ Nameservers: texts, Search: texts, Options: texts }),
   Secrets: v.array(struct({ File: file, SecretID: text, SecretName: text })),
@@ -107,14 +109,17 @@ const task = struct({
   ContainerSpec: container,
   PluginSpec: refused,
   NetworkAttachmentSpec: refused,
-  Resources: struct({
-    Limits: struct({ NanoCPUs: integer(), MemoryBytes: integer(), Pids: integer() }),
-    Reservations: struct({
-      NanoCPUs: integer(),
-      MemoryBytes: integer(),
-      GenericResources: v.array(genericResource),
-    }),
-  }),
+  Resources: struct(
+    {
+      Limits: struct({ NanoCPUs: integer(), MemoryBytes: integer(), Pids: integer() }),
+      Reservations: struct({
+        NanoCPUs: integer(),
+        MemoryBytes: integer(),
+        GenericResources: v.array(genericResource),
+      }),
+    },
+    'SwapBytes MemorySwappiness',
+  ),
   RestartPolicy: struct({
     Condition: choice('any', 'on-failure', 'none'),
     Delay: nanoseconds,

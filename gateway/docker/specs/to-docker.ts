@@ -19,7 +19,7 @@ const map = (values: Readonly<Record<string, string>>): typeof values | undefine
 const duration = (ms = 0): number | undefined => nanosecondsOf(ms) || undefined;
 
 /** For Docker, `cluster` means a volume of a CSI plugin. */
-const mountJson = (mount: Mount): DockerMount => ({
+export const mountJson = (mount: Mount): DockerMount => ({
   Type: mount.kind === MountKind.CLUSTER ? 'volume' : nameIn(names.mountKinds, mount.kind),
   Source: mount.source || undefined,
   Target: mount.target,
@@ -223,11 +223,39 @@ export const specToDocker = (spec: ServiceSpec, digests: readonly ImageDigest[])
   },
 });
 
-/** What `insertDefaults` asks for. A job has no updates. */
+/** Swarm returns some fields whenever it has their object, and does not keep others. */
+export function asSwarmReturns(spec: DockerSpec): DockerSpec {
+  const { TaskTemplate: task = {} } = spec;
+  const { ContainerSpec: container = {}, RestartPolicy: restart } = task;
+  const { Privileges, Mounts } = container;
+  const privileges = { CredentialSpec: null, SELinuxContext: null, NoNewPrivileges: false };
+  const given = Object.entries(Privileges ?? {}).filter(([, value]) => value !== undefined);
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...task,
+      ContainerSpec: {
+        ...container,
+        Privileges: Privileges && ({ ...privileges, ...Object.fromEntries(given) } as object),
+        Mounts: Mounts?.map((one) => ({
+          ...one,
+          Consistency: undefined,
+          BindOptions: unlessZero(one.BindOptions),
+        })),
+      },
+      RestartPolicy: restart && {
+        ...restart,
+        Condition: restart.Condition || 'any',
+        MaxAttempts: restart.MaxAttempts ?? 0,
+      },
+    },
+  };
+}
+
+/** What `insertDefaults` asks for. */
 export function withDefaults(spec: DockerSpec): DockerSpec {
-  const { TaskTemplate: task = {}, Mode: mode = {} } = spec;
+  const { TaskTemplate: task = {} } = spec;
   const { ContainerSpec: container = {}, RestartPolicy: restart = {} } = task;
-  const isJob = (mode.ReplicatedJob ?? mode.GlobalJob) !== undefined;
   const update = (given: DockerUpdate = {}): DockerUpdate => ({
     Parallelism: given.Parallelism ?? 1,
     Delay: given.Delay,
@@ -254,7 +282,7 @@ export function withDefaults(spec: DockerSpec): DockerSpec {
       },
       Placement: task.Placement ?? {},
     },
-    UpdateConfig: isJob ? undefined : update(spec.UpdateConfig),
-    RollbackConfig: isJob ? undefined : update(spec.RollbackConfig),
+    UpdateConfig: update(spec.UpdateConfig),
+    RollbackConfig: update(spec.RollbackConfig),
   };
 }

@@ -62,15 +62,16 @@ test('versions from 1.24 to 1.51 are served, and no version means the newest', a
   t.like(await docker.http('PUT /nothing'), { status: 404, body: { message: 'page not found' } });
 });
 
-test('bodies are read as Go reads them, but unknown fields are refused by name', async (t) => {
-  const schema = struct({ Name: v.string(), Inner: struct({ Count: integer() }) });
+test('bodies are read as Go reads them, but unsupported fields are refused by name', async (t) => {
+  const schema = struct({ Name: v.string(), Inner: struct({ Count: integer() }, 'Size') });
   const routes: Routes = { 'POST /x': async (request) => json(await request.json(schema)) };
   const docker = await serve(t, routes, { jsonBytes: 200 });
   const post = async (body: unknown, headers = {}): Promise<string> => {
     const answer = await docker.http('POST /x', body, headers);
     return `${answer.status} ${answer.text.trim()}`;
   };
-  t.is(await post({ name: 'a', Inner: null, Other: { List: [] } }), '200 {"Name":"a"}');
+  t.is(await post({ name: 'a', Inner: null, Other: { List: [1] } }), '200 {"Name":"a"}');
+  t.is(await post({ Inner: { size: 0, Unknown: 1 } }), '200 {"Inner":{}}');
   t.is(await post(undefined), '200 {}');
   t.regex(await post({ Inner: { Size: 1 } }), /^400 .*not support the field Inner.Size/);
   t.regex(await post({ Inner: { Count: 'secret' } }), /^400 .*Inner.Count: expected number"/);

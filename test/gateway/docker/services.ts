@@ -211,7 +211,9 @@ test.serial('long: secrets, configs, networks, volumes and logs answer as in Doc
   await poll('the logs arrive', async () =>
     /^web\.1\.\w{12}@host1 +\| started/m.test(await run('service logs web')),
   );
-  t.regex(await run('service logs --raw -t --tail 1 web'), /^[\d-]{10}T[\d:]{8}\.\d{9}Z started/m);
+  await poll('the new task has written its line', async () =>
+    /^[\d-]{10}T[\d:]{8}\.\d{9}Z started/m.test(await run('service logs --raw -t --tail 1 web')),
+  );
   await poll('the task has an address', async () =>
     /"IPv4Address": "10\.[\d.]+\/24"/.test(await run('network inspect plain')),
   );

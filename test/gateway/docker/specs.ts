@@ -98,7 +98,6 @@ test('a field that cannot be honoured is refused by name, in one line with advic
     'DriverConfig.Options': inMount({ VolumeOptions: { DriverConfig: { Options: { o: 'a' } } } }),
     'TmpfsOptions.Options': inMount({ TmpfsOptions: { Options: [['exec']] } }),
     ImageOptions: inMount({ ImageOptions: { Subpath: 'a' } }),
-    Future: { Future: 1 },
   };
   const ofTask: Readonly<Record<string, object>> = {
     ...Object.fromEntries(
