@@ -56,12 +56,12 @@ local function list(values)
 end
 
 core.register_action('forward_auth', { 'http-req' }, function(txn, backend, url, names)
-  -- Many frameworks read '_' in the name of a header as '-'.
+  -- Many frameworks read '_', '.' or any other punctuation in the name of a header as '-'.
   local copied = {}
-  for name in unhex(names):gmatch('%S+') do copied[name:gsub('_', '-')] = name end
+  for name in unhex(names):gmatch('%S+') do copied[name:gsub('%W', '-')] = name end
   local headers = {}
   for name, values in pairs(txn.http:req_get_headers()) do
-    if copied[name:gsub('_', '-')] then
+    if copied[name:gsub('%W', '-')] then
       txn.http:req_del_header(name)
     elseif not not_passed[name] then
       headers[name] = list(values)

@@ -5,7 +5,7 @@ import { holdSuccessorServer } from './hold-rules.ts';
 import type { HoldLimits } from './hold-rules.ts';
 import { fixedBackends } from './plan.ts';
 import type { Plan, PlannedBackend } from './plan.ts';
-import { ownName, subnetAcl } from './route-rules.ts';
+import { hasBadEscape, ownName, subnetAcl } from './route-rules.ts';
 
 /** What the configuration needs to know about the host. */
 export interface ProxySetup {
@@ -32,6 +32,8 @@ export const certificateFile = (name: string): string => `${name}.pem`;
 /** HAProxy cannot add backends while it runs. New routes without rules take a spare one, until the next reload. */
 const spareBackends = 256;
 export const isSpare = (backend: string): boolean => backend.startsWith('spare_');
+/** For the checks of balancers, which ask by address. */
+const healthPath = '/healthz';
 /** Balancers in a row whose X-Forwarded-For is followed back to the client. */
 const trustedHopsMax = 4;
 /** Of an answer of forward auth, which must fit into one buffer with its headers. */
@@ -162,6 +164,25 @@ export function baseConfig(setup: ProxySetup, settings: ProxySettings): string {
   ].join('');
 }
 
+/**
+ * Sets `txn.path` to the normal form of the path, and leaves the request as it came, since signed URLs depend on each
+ * byte. HAProxy can normalize only the request itself, and would include the query.
+ */
+const normalizingRules = [
+  'acl respelled var(txn.sent) -m found',
+  'http-request set-var(txn.sent) pathq if { path -m sub % /. }',
+  'http-request set-var(txn.sent_path) path if respelled',
+  'http-request set-pathq %[path] if respelled',
+  // Without `strict`, HAProxy 2.6 applies another normalizer to a rule that has a condition.
+  `http-request normalize-uri percent-decode-unreserved strict if respelled !${hasBadEscape}`,
+  `http-request normalize-uri percent-to-uppercase strict if respelled !${hasBadEscape}`,
+  'http-request set-var(txn.has_dots) bool(1) if respelled { path,concat(/) -m sub /./ /../ }',
+  'http-request normalize-uri path-strip-dot if respelled',
+  'http-request normalize-uri path-strip-dotdot full if respelled',
+  'http-request set-var(txn.path) path',
+  'http-request set-pathq %[var(txn.sent)] if respelled',
+];
+
 /** Only Host and path choose a route, and with it the rules: the name in the TLS handshake only chooses a certificate. */
 function routingRules(lookup: string): string[] {
   const bad = answer(400, 'Invalid name or path');
@@ -171,13 +192,9 @@ function routingRules(lookup: string): string[] {
     `${bad} unless { req.fhdr_cnt(host) eq 1 } { req.fhdr(host) -m reg '^([A-Za-z0-9_][A-Za-z0-9_.-]*|\\[[0-9A-Fa-f:.]+\\])(:[0-9]*)?$' }`,
     `${bad} unless { url -m beg / http:// https:// } { path -m beg / }`,
     "http-request normalize-uri fragment-strip if { url -m sub '#' }",
-    'http-request normalize-uri percent-decode-unreserved strict if { path -m sub % }',
-    'http-request normalize-uri percent-to-uppercase strict if { path -m sub % }',
-    'http-request normalize-uri path-strip-dot if { path -m sub /. }',
-    'http-request normalize-uri path-strip-dotdot full if { path -m sub /.. }',
+    ...normalizingRules,
     // A task that accepted this would then get requests that no rule has seen.
     'http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }',
-    'http-request set-var(txn.path) path',
     'http-request set-var(txn.host) req.fhdr(host),field(1,:),lower,rtrim(.)',
 
     `http-request set-var(txn.thumbprint) str(acme/),${lookup} if { path_beg /.well-known/acme-challenge/ }`,
@@ -188,11 +205,16 @@ function routingRules(lookup: string): string[] {
     find,
     'http-request set-var-fmt(txn.site) %[var(txn.scheme)]://*.%[var(txn.host),field(2,.,0)] unless routed',
     `${find} unless routed`,
+    `${answer(200, 'OK')} if !routed { path ${healthPath} }`,
     `http-request set-var(txn.target) str(${fixedBackends.none}) unless routed`,
     'http-request set-var(txn.backend) var(txn.target),field(1,+)',
 
     // Applications may read /ADMIN, //admin, /admin;x or /a/..%2Fadmin as /admin.
     'acl checked var(txn.target) -m end +checked',
+    `${bad} if checked ${hasBadEscape}`,
+    // A task that reads the path as it is written must not find another route's path in it.
+    `http-request set-var(txn.literal) var(txn.site),concat(,txn.sent_path,/),${lookup} if checked respelled`,
+    'http-request set-path %[var(txn.path)] if checked respelled !{ var(txn.literal),strcmp(txn.target) eq 0 } || checked { var(txn.has_dots) -m found }',
     String.raw`http-request set-var(txn.loose) 'var(txn.path),concat(/),url_dec,lower,regsub(;[^/]*,,g),regsub([/\x5c]+,/,g)' if checked`,
     `${bad} if checked !{ var(txn.loose) -m found } || checked { var(txn.loose) -m sub /./ /../ } || checked { path -m sub %00 }`,
     'http-request set-var(txn.loose) var(txn.loose),hex if checked',
@@ -220,7 +242,7 @@ function forwardingRules(trustedProxies: readonly string[]): string[] {
     'http-request set-var(txn.client) src',
     ...hops.flat(),
     "http-request del-header '^(x.forwarded.|forwarded$|x.real.ip$|proxy$)' -m reg unless trusted",
-    "http-request del-header '^(x_forwarded.|x-forwarded_|x.real.ip$|proxy$)' -m reg if trusted",
+    "http-request del-header '^(x[^-]forwarded.|x-forwarded[^-]|x.real.ip$|proxy$)' -m reg if trusted",
     'http-request set-header x-forwarded-for "%[req.fhdr(x-forwarded-for)], %[src]" if { req.fhdr(x-forwarded-for) -m found }',
     'http-request set-header x-forwarded-for %[src] unless { req.fhdr(x-forwarded-for) -m found }',
     'http-request set-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }',

@@ -14,7 +14,8 @@ export function gatewayRules(
   directory: string,
 ): string[] | undefined {
   if (!/^[\da-f]{32,128}$/.test(key)) return undefined;
-  const tls = `ssl verify required ca-file ${directory}/${gatewayCaFile} verifyhost ${serverName}`;
+  // From 3.3 on, HAProxy would otherwise send the request's Host as the server name, and verify that instead.
+  const tls = `ssl verify required ca-file ${directory}/${gatewayCaFile} verifyhost ${serverName} sni str(${serverName})`;
   const hosts = addresses
     .flatMap((text) => parseIpAddress(text) ?? [])
     .map((one) => (one.family === 4 ? formatIpAddress(one) : `[${formatIpAddress(one)}]`));

@@ -80,8 +80,11 @@ const protocolOptions: Readonly<Record<number, string>> = {
   [BackendProtocol.H2C]: ' proto h2',
   [BackendProtocol.HTTPS]: ' ssl verify none alpn h2,http/1.1 sni req.hdr(host),field(1,:)',
 };
-/** Before HAProxy 3.0, a server that is added without these reuses no connections. */
-const poolOptions = 'pool-max-conn 1000 pool-purge-delay 1s';
+/**
+ * Before HAProxy 3.0, a server that is added without these reuses no connections. Each delay closes half of the unused
+ * ones, so the last goes within a second: before the task closes it, which could lose a request that cannot be repeated.
+ */
+const poolOptions = 'pool-max-conn 1000 pool-purge-delay 50ms';
 
 interface CompiledRoute {
   readonly route: Route;

@@ -23,6 +23,9 @@ const sample = (text: string): string => `str(${Buffer.from(text).toString('base
 const refuse = (status: number, text: string, more = ''): string =>
   `http-request return status ${status} content-type text/plain string "${text}\\n"${more}`;
 
+/** A condition: the path has a % without two digits, which servers read in different ways. */
+export const hasBadEscape = "{ path -m reg '%(.?$|[^0-9A-Fa-f]|.[^0-9A-Fa-f])' }";
+
 /** Lines that define an ACL. Invalid subnets are left out. */
 export const subnetAcl = (name: string, fetch: string, subnets: readonly string[]): string[] =>
   subnets
@@ -56,6 +59,7 @@ export function routeRules({ route, users, authBackend, cookieKey }: RuleInputs)
   if (route.stripPrefix !== '') rules.push(...stripRules(normalizePath(route.stripPrefix)));
   if (redirect !== undefined) rules.push(...redirectRules(redirect));
   rules.push(
+    ...spellingRules(Object.keys(route.requestHeaders)),
     ...headerRules('http-request', route.requestHeaders),
     ...headerRules('http-after-response', route.responseHeaders),
   );
@@ -113,6 +117,9 @@ function loginRules(logins: readonly (readonly [string, string])[]): string[] {
 
 /** HAProxy goes on after an error in Lua, so the second rule decides. */
 const forwardAuthRules = ({ url, responseHeaders }: ForwardAuth, backend: string): string[] => [
+  // The server may have rules for paths, so it and the task get the same normal form.
+  `${refuse(400, 'Invalid name or path')} if ${hasBadEscape}`,
+  'http-request set-path %[var(txn.path)]',
   `http-request lua.forward_auth ${backend} ${hex(parseAuthUrl(url)?.plain ?? '')} ${hex(` ${responseHeaders.join(' ').toLowerCase()}`)}`,
   `${refuse(503, 'The authentication server does not answer')} unless { var(txn.admitted) -m found }`,
 ];
@@ -133,7 +140,10 @@ function sizeRules(bytesMax: number): string[] {
 const stripRules = (prefix: string): string[] => [
   `acl has_prefix var(txn.path),concat(/),hex,lower -m beg ${hex(`${prefix}/`)}`,
   `http-request set-header x-forwarded-prefix %[${sample(prefix)}] if has_prefix`,
-  `http-request set-path /%[var(txn.path),regsub(^.{${prefix.length}}/?,)] if has_prefix`,
+  // The rest keeps its spelling if it can.
+  `acl has_plain_prefix path,concat(/),hex,lower -m beg ${hex(`${prefix}/`)}`,
+  'http-request set-path %[var(txn.path)] if has_prefix !has_plain_prefix || has_prefix { var(txn.has_dots) -m found }',
+  `http-request set-path /%[path,regsub(^.{${prefix.length}}/?,)] if has_prefix`,
 ];
 
 /** 307 and 308 keep the method and the body. */
@@ -146,6 +156,14 @@ function redirectRules({ location, keepsPath, isPermanent }: Redirect): string[]
     `http-request redirect location ${target} code ${isPermanent ? 308 : 307}`,
   ];
 }
+
+/** CGI and its heirs read X_User and X.User as X-User, so a client could supply a header that the route controls. */
+const spellingRules = (names: readonly string[]): string[] =>
+  names
+    .filter((name) => /[^a-z\d]/i.test(name))
+    .map((name) => name.toLowerCase().replaceAll(/[^a-z\d]/g, '[^a-z0-9]'))
+    .map((pattern) => `http-request del-header '^${pattern}$' -m reg`)
+    .toSorted();
 
 const headerRules = (phase: string, headers: Readonly<Record<string, string>>): string[] =>
   Object.entries(headers)
