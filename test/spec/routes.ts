@@ -214,6 +214,29 @@ test("Traefik's rules, entry points and services become routes", async (t) => {
     t.deepEqual(routesIn(await labelled(lines)), routes, lines);
 });
 
+test('a label that behaves differently than in Traefik gets a warning', async (t) => {
+  const secure = `${host}\nr.a.entrypoints=websecure`;
+  const using = (middleware: string): string => `${secure}\nr.a.middlewares=m\nm.m.${middleware}`;
+  const differences = async (lines: string): Promise<string> =>
+    (await labelled(lines)).warnings.filter((one) => !one.includes('labels expose')).join('\n');
+  const cases = [
+    [secure, /^$/],
+    [`${host}\nr.a.tls=true`, /^$/],
+    [host, /HTTP is redirected to HTTPS/],
+    [`${host}\nr.a.entrypoints=web,websecure`, /HTTP is redirected to HTTPS/],
+    [using('buffering.maxrequestbodybytes=1000000'), /without Content-Length gets status 411/],
+    [using('ratelimit.average=5'), /each node admits 5 requests of a client in 1s/],
+    [using('stripprefix.prefixes=/api'), /but not from .apix/],
+    [
+      using('forwardauth.address=http://sso.test\nm.m.forwardauth.trustforwardheader=true'),
+      /trustForwardHeader is ignored/,
+    ],
+    [`${secure}\ns.x.loadbalancer.server.scheme=https`, /are not verified/],
+    [`${secure}\ns.x.loadbalancer.sticky.cookie=true`, /always HttpOnly/],
+  ] as const;
+  for (const [lines, warning] of cases) t.regex(await differences(lines), warning, lines);
+});
+
 test("Traefik's middlewares become options, wherever the file defines them", async (t) => {
   const sso = {
     image: 'sso',

@@ -106,11 +106,15 @@ const basicAuth: Middleware = (options, { route, warn, addSecret }) => {
   };
 };
 
-const forwardAuth: Middleware = (options, { route }) => {
+const forwardAuth: Middleware = (options, { route, warn }) => {
   if (route.stripPrefix !== '')
     throw new UsageError('its server would see the path with its prefix: put stripPrefix after it');
-  // The cluster's trusted proxies decide that.
-  options.text('trustforwardheader');
+  if (options.isOn('trustforwardheader'))
+    warn(
+      "trustForwardHeader is ignored: X-Forwarded headers are believed only from the addresses in 'tsctl cluster update --ingress-trusted-proxies'",
+    );
+  if (Object.keys(route.requestHeaders).length > 0)
+    warn('its server gets the request before the headers of earlier middlewares are changed');
   const names = listOf(options.text('authresponseheaders'));
   const copied = new Map(names.map((name) => [name.toLowerCase(), name]));
   const kept = Object.entries(route.requestHeaders).filter(
@@ -137,24 +141,33 @@ const ipAllowList: Middleware = (options) => {
 };
 
 /** A burst above the average lengthens the period, which keeps both. */
-const rateLimit: Middleware = (options) => {
+const rateLimit: Middleware = (options, { warn }) => {
   const average = options.count('average');
   const requests = Math.max(average, options.count('burst'));
   const period = options.text('period') ?? '1';
   const periodMs = parseDuration('period', /^\d+$/.test(period) ? `${period}s` : period);
   if (average === 0) return {};
-  return { rateLimit: { requests, periodMs: Math.round((periodMs * requests) / average) } };
+  const limit = { requests, periodMs: Math.round((periodMs * requests) / average) };
+  warn(
+    `each node admits ${requests} requests of a client in ${limit.periodMs / 1_000}s, also all at once`,
+  );
+  return { rateLimit: limit };
 };
 
 const buffering: Middleware = (options, { warn }) => {
   const bodyBytesMax = options.count('maxrequestbodybytes');
   const others = options.under('').map(([name]) => name);
   if (others.length > 0) warn(`${others.join(', ')} ignored: bodies are streamed`);
-  return bodyBytesMax === 0 ? {} : { bodyBytesMax };
+  if (bodyBytesMax === 0) return {};
+  warn(
+    'bodies are not buffered, so one of 8 KiB or more without Content-Length gets status 411: remove maxRequestBodyBytes if clients stream uploads',
+  );
+  return { bodyBytesMax };
 };
 
-const stripPrefix: Middleware = (options, { route }) => {
-  options.text('forceslash');
+const stripPrefix: Middleware = (options, { route, warn }) => {
+  if (!parseBoolean('forceslash', options.text('forceslash') ?? 'true'))
+    warn('forceSlash=false is ignored: the remaining path always begins with /');
   const prefixes = listOf(options.text('prefixes')).map(normalPath);
   const isInside = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
   const [first = '', second] = prefixes.filter(
@@ -162,6 +175,8 @@ const stripPrefix: Middleware = (options, { route }) => {
   );
   if (second !== undefined && !isInside(route.path, first))
     throw new UsageError('a route strips one prefix: give each its own PathPrefix');
+  if (!isInside(route.path, first))
+    warn(`it strips ${first} from ${first}/x, but not from ${first}x`);
   return first === '' ? {} : { stripPrefix: first };
 };
 

@@ -106,7 +106,8 @@ const usualEntryPoints = new Map<string, EntryPoint>([
 ]);
 
 /** A router that is on an HTTP and an HTTPS entry point gets HTTPS, to which port 80 redirects. */
-function entryPointOf({ settings }: RouterContext, { options }: Definition): EntryPoint {
+function entryPointOf({ settings, warn }: RouterContext, router: Definition): EntryPoint {
+  const { options } = router;
   const given = listOf(options.get('entrypoints'));
   const all = (given.length > 0 ? given : [...settings.entryPoints.keys()]).map((name) => {
     const found = settings.entryPoints.get(name) ?? usualEntryPoints.get(name);
@@ -117,9 +118,15 @@ function entryPointOf({ settings }: RouterContext, { options }: Definition): Ent
   });
   const secure = all.filter(({ isPlainHttp }) => !isPlainHttp);
   const isPlainHttp = given.length > 0 && secure.length === 0;
-  const hasTls = [...options.keys()].some((name) => name.startsWith('tls.'));
-  if (isPlainHttp && (hasTls || parseBoolean('tls', options.get('tls') ?? 'false')))
+  const hasTls =
+    [...options.keys()].some((name) => name.startsWith('tls.')) ||
+    parseBoolean('tls', options.get('tls') ?? 'false');
+  if (isPlainHttp && hasTls)
     throw new UsageError('it has TLS on an HTTP entry point: use the entry point websecure');
+  if (!isPlainHttp && !hasTls && (all.length === 0 || secure.length < all.length))
+    warn(
+      `${router.at}: router ${router.name}: HTTP is redirected to HTTPS, whereas Traefik would serve it: for plain HTTP, name only the entry point web`,
+    );
   const chosen = secure.length > 0 ? secure : all;
   if (new Set(chosen.map(({ middlewares }) => middlewares.join())).size > 1)
     throw new UsageError('its entry points have different middlewares: name only one of them');
@@ -191,6 +198,12 @@ function targetOf(context: RouterContext, router: Definition): readonly [string,
       option.startsWith(`${cookie}.`) ||
       (option.includes('.sticky') && parseBoolean(option, value)),
   );
+  if (scheme === 'https')
+    context.warn(`${at}: service ${name}: the certificates of its tasks are not verified`);
+  const isOff = (flag: string): boolean =>
+    !parseBoolean(flag, options.get(`${cookie}.${flag}`) ?? 'false');
+  if (isSticky && (isOff('httponly') || isOff('secure')))
+    context.warn(`${at}: service ${name}: its cookie is always HttpOnly, and Secure with HTTPS`);
   const target = {
     targetPort:
       port === undefined ? impliedPort(context, key) : parseInteger('port', port, 1, portMax),
