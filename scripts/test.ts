@@ -153,6 +153,9 @@ async function longTests(): Promise<TestCounts> {
   const files = new Set([...longFiles, ...filesWith(longMark), ...filesWith("from 'fast-check'")]);
   const background = worlds(seed, 10, []);
   const units = await ava('long', [...concurrently, ...files], { env });
+  const proxy = await ava('long-haproxy', [...concurrently, 'test/agent/ingress/*.ts'], {
+    env: { TEST_HAPROXY: 'newest' },
+  });
   const hosts = await onRealHosts(async ({ parallel, alone, upgrade }) => {
     const counts = [await ava('long-e2e', [...e2eConfig, ...concurrently, ...parallel])];
     await waitAtNormalPriority(background);
@@ -163,7 +166,7 @@ async function longTests(): Promise<TestCounts> {
     }
     return sum(counts);
   });
-  return sum([units, hosts, await background]);
+  return sum([units, proxy, hosts, await background]);
 }
 
 const parts: Readonly<Record<string, () => Promise<TestCounts>>> = {

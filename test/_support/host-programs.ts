@@ -11,7 +11,7 @@ const runtimePrograms = 'containerd containerd-shim-runc-v2 runc';
 
 async function unpack(
   name: string,
-  suite: Suite,
+  suite: Suite | 'experimental',
   packages: string,
   programs: string,
 ): Promise<string> {
@@ -33,6 +33,10 @@ export const programsOf = (suite: Suite): Promise<string> =>
 /** The same with the newest dockerd of Debian, and the programs that it starts. */
 export const newestDockerd = (): Promise<string> =>
   unpack('dockerd', 'sid', 'docker.io', `${runtimePrograms} dockerd docker-proxy`);
+
+/** The path of Debian's newest HAProxy. */
+export const newestHaproxy = async (): Promise<string> =>
+  join(await unpack('haproxy', 'experimental', 'haproxy', 'haproxy'), 'haproxy');
 
 /** Lets each host of a lab run its own version of tesserad, which can be replaced while the lab runs. */
 export class HostPrograms {

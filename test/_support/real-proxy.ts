@@ -1,4 +1,4 @@
-/** The agent's proxy with the real HAProxy on loopback, tasks for it, and a client. TEST_HAPROXY names another haproxy. */
+/** The agent's proxy with the real HAProxy on loopback, tasks for it, and a client. TEST_HAPROXY names another haproxy, or is `newest`. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type {
@@ -32,6 +32,7 @@ import {
 } from '#proto';
 import { run } from './command.ts';
 import { freePort } from './free-port.ts';
+import { newestHaproxy } from './host-programs.ts';
 
 export interface Answer {
   readonly status: number;
@@ -120,7 +121,11 @@ export class RealProxy {
     hold = holdLimits,
   ): Promise<RealProxy> {
     const ports = [await freePort(), await freePort(), await freePort()];
-    const proxy = new RealProxy(ports, program, hold);
+    const proxy = new RealProxy(
+      ports,
+      program === 'newest' ? await newestHaproxy() : program,
+      hold,
+    );
     t.teardown(async () => {
       await proxy.agent.close();
       for (const server of proxy.servers.values()) server.close().closeAllConnections();

@@ -9,13 +9,17 @@ mkdir -p "$dir/apt/lists/partial" "$dir/apt/archives/partial" "$dir/apt/none" "$
 cd "$dir"
 
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
-echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} $suite main" >apt/sources.list
+# experimental has only some packages: their libraries come from sid.
+for one in $suite $([ "$suite" != experimental ] || echo sid); do
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} $one main"
+done >apt/sources.list
+printf 'Package: %s\nPin: release a=experimental\nPin-Priority: 990\n' "$packages" >apt/preferences
 # With nothing installed, apt also downloads all libraries.
 : >apt/status
 apt() {
   apt-get -qq -o "Dir::Etc::SourceList=$dir/apt/sources.list" -o "Dir::Etc::SourceParts=$dir/apt/none" \
     -o "Dir::State=$dir/apt" -o "Dir::State::status=$dir/apt/status" -o "Dir::Cache=$dir/apt" \
-    -o Acquire::Languages=none -o Acquire::Retries=3 "$@"
+    -o "Dir::Etc::Preferences=$dir/apt/preferences" -o Acquire::Languages=none -o Acquire::Retries=3 "$@"
 }
 apt update --error-on=any
 # shellcheck disable=SC2086 # A list of words.

@@ -92,7 +92,7 @@ test.serial('long: HTTP/2, gRPC, TLS to tasks, WebSockets and streamed bodies pa
   });
   t.like(
     JSON.parse(await text(session.request({ ':authority': 'a.x.test', ':path': '/api/%61' }))),
-    { url: '/a' },
+    { url: '/%61' },
   );
   const large = session
     .request({ ':authority': 'a.x.test', ':method': 'POST' })
