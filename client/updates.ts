@@ -27,6 +27,9 @@ export type ServiceChange = (
   service: Service,
 ) => ServiceSpec | 'rollback' | { readonly toRevision: number };
 
+/** The ID, unless `ref` is its beginning: the managers refuse a change by a prefix that is short enough to be a name. */
+const pinned = (ref: string, id: string): string => (id.startsWith(ref) ? ref : id);
+
 /** Builds the update request from the service's current version. */
 export async function updateRequest(
   connection: Connection,
@@ -45,7 +48,7 @@ export async function updateRequest(
         ? next
         : { spec: next, ...images };
   const version = service.meta?.version ?? 0;
-  return UpdateServiceRequest.create({ ref: service.id, version, ...fields });
+  return UpdateServiceRequest.create({ ref: pinned(ref, service.id), version, ...fields });
 }
 
 /** The service's spec without autoscaling, and with the number of replicas that it has now, but at least 1. */
@@ -86,7 +89,7 @@ export async function changeNode(
     const spec = change(node.spec);
     if (spec === undefined) return false;
     await connection.call(ControlService.updateNode, {
-      ref: node.id,
+      ref: pinned(ref, node.id),
       version: node.meta?.version ?? 0,
       spec,
     });

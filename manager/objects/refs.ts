@@ -48,11 +48,34 @@ function requireRef(table: Named, ref: string): void {
     throw new ClusterError('INVALID_ARGUMENT', `no ${table} specified: use a name or ID`);
 }
 
-function idByPrefix(tx: ReadTransaction, table: Named & TableName, ref: string): string {
+/** A shorter prefix could be a name such as `db` that no longer exists. */
+const prefixLengthMin = 6;
+
+/** Short prefixes are for looking only. Clients look up stacks and volumes by name before they change them. */
+const takesShortPrefix = (tx: ReadTransaction, table: Named): boolean =>
+  !('update' in tx) && table !== 'stack' && table !== 'volume';
+
+/** NOT_FOUND if `ref` may be a name, and only by chance the beginning of the object's ID. */
+export function requireLongPrefix(table: Named, ref: string, id: string): void {
+  if (ref.length >= prefixLengthMin || id === ref || !id.startsWith(ref)) return;
+  throw notFound(
+    table,
+    ref,
+    `for the ID ${shortId(id)}, give at least ${prefixLengthMin} characters`,
+  );
+}
+
+function idByPrefix(
+  tx: ReadTransaction,
+  table: Named & TableName,
+  ref: string,
+  advice?: () => string | undefined,
+): string {
   const ids = tx.idsWithPrefix(table, ref, 3);
-  if (ids.length > 1) throw ambiguous(table, ref, ids.map(shortId));
   const [id] = ids;
-  if (id === undefined) throw notFound(table, ref);
+  if (id === undefined) throw notFound(table, ref, advice?.());
+  if (!takesShortPrefix(tx, table)) requireLongPrefix(table, ref, id);
+  if (ids.length > 1) throw ambiguous(table, ref, ids.map(shortId));
   return id;
 }
 
@@ -71,10 +94,11 @@ export function findService(tx: ReadTransaction, ref: string): Service {
   requireRef('service', ref);
   const found = tx.get('service', ref) ?? tx.serviceByName(ref);
   if (found !== undefined) return found;
-  const ids = tx.idsWithPrefix('service', ref, 3);
-  if (ids.length > 1) throw ambiguous('service', ref, ids.map(shortId));
-  const service = tx.get('service', ids[0] ?? '');
-  if (service === undefined) throw notFound('service', ref, serviceAdvice(tx, ref));
+  const service = tx.get(
+    'service',
+    idByPrefix(tx, 'service', ref, () => serviceAdvice(tx, ref)),
+  );
+  if (service === undefined) throw notFound('service', ref);
   return service;
 }
 
@@ -88,26 +112,21 @@ export function findNetwork(tx: ReadTransaction, ref: string): Network {
   return network;
 }
 
-/** A shorter prefix could be a name such as `db` that no longer exists, and would select other data for deletion. */
-const dataPrefixLengthMin = 6;
-
-/** As `findService`, but an id prefix needs `dataPrefixLengthMin` characters. */
+/** As `findService`. */
 export function findVolume(tx: ReadTransaction, ref: string): Volume {
   requireRef('volume', ref);
   const found = tx.get('volume', ref) ?? tx.byName('volume', ref);
   if (found !== undefined) return found;
-  if (ref.length < dataPrefixLengthMin) throw notFound('volume', ref);
   const volume = tx.get('volume', idByPrefix(tx, 'volume', ref));
   if (volume === undefined) throw notFound('volume', ref);
   return volume;
 }
 
-/** As `findService`; as `findVolume` if its data is to be deleted. */
-export function findStack(tx: ReadTransaction, ref: string, deletesData = false): Stack {
+/** As `findService`. */
+export function findStack(tx: ReadTransaction, ref: string): Stack {
   requireRef('stack', ref);
   const found = tx.get('stack', ref) ?? tx.byName('stack', ref);
   if (found !== undefined) return found;
-  if (deletesData && ref.length < dataPrefixLengthMin) throw notFound('stack', ref);
   const stack = tx.get('stack', idByPrefix(tx, 'stack', ref));
   if (stack === undefined) throw notFound('stack', ref);
   return stack;

@@ -33,7 +33,7 @@ export function requestRemoval(
 ): { readonly id: string; readonly name: string; readonly warnings: readonly string[] } {
   const left = removesVolumes && revision === undefined ? removeLeftVolumes(tx, ref) : undefined;
   if (left !== undefined) return { id: '', name: ref, warnings: left };
-  const stack = findStack(tx, ref, removesVolumes);
+  const stack = findStack(tx, ref);
   requireRevision(stack, revision);
   const warnings = usedByOthers(tx, stack.name, removesVolumes);
   removeStack(tx, stack, removesVolumes, nowMs);

@@ -9,8 +9,8 @@ import { untilConnected } from '../../agent-requests/index.ts';
 import type { AgentRequestRouter } from '../../agent-requests/index.ts';
 import { ownSidecar } from '../../objects/find-guest.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findScope, findTask } from '../../objects/refs.ts';
 import { isRunning as isServing, stateOf } from '../../tasks/task-state.ts';
+import { findScope, findTask, requireLongPrefix } from '../../objects/refs.ts';
 
 const streamKind = 'exec';
 
@@ -32,6 +32,8 @@ const isSameSlot = (a: Task, b: Task): boolean =>
  */
 export function runningTask(tx: ReadTransaction, ref: string): Task {
   const { service, task: named } = findScope(tx, ref);
+  if (service?.spec?.name !== ref)
+    requireLongPrefix(service ? 'service' : 'task', ref, (service ?? named)?.id ?? '');
   if (named !== undefined && ((isRunning(named) && isServing(named)) || named.id.startsWith(ref)))
     return requireRunning(named);
   const all = [...tx.tasksOfService(service?.id ?? named?.serviceId ?? '')]

@@ -225,6 +225,29 @@ test('a short name that no volume has is not taken for the start of an ID', asyn
   t.deepEqual(volumes(world), []);
 });
 
+test('no change takes a short name for the start of an ID, but looking does', async (t) => {
+  const world = await StackWorld.make(1);
+  await run(world, 'network create backend');
+  await run(world, 'service create -d --name orders --replicas 0 busybox');
+  const idOf = (table: 'network' | 'service', name: string): string =>
+    world.store.view((tx) => tx.byName(table, name)?.id ?? '');
+  const [service, network] = [idOf('service', 'orders'), idOf('network', 'backend')];
+  for (const line of [
+    `service rm -d ${service.slice(0, 5)}`,
+    `service scale -d ${service.slice(0, 2)}=1`,
+    `network rm ${network.slice(0, 3)}`,
+    `service update -d --network-add ${network.slice(0, 3)} orders`,
+  ])
+    t.regex(
+      (await run(world, line)).err,
+      /not found: for the ID \w+, give at least 6 characters/,
+      line,
+    );
+  t.regex((await run(world, `service inspect ${service.slice(0, 3)}`)).out, /"orders"/);
+  await run(world, `network rm ${network.slice(0, 6)}`);
+  t.is(idOf('network', 'backend'), '');
+});
+
 for (const command of ['stack rm', 'chart uninstall'])
   test(`only ${command} --volumes deletes the volumes of a stack, even after the stack`, async (t) => {
     const world = await StackWorld.make(1);
