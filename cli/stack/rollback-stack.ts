@@ -1,4 +1,5 @@
 import { ControlService } from '#proto';
+import { warner } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '#client/connection';
 import { awaitDeployment, printChanges } from './deploy-stack.ts';
@@ -18,6 +19,7 @@ export async function rollbackStack(
   { toRevision, isDetached, isQuiet }: RollbackOptions,
 ): Promise<void> {
   const answer = await connection.call(ControlService.rollbackStack, { ref, toRevision });
+  answer.warnings.forEach(warner(cli));
   if (!isQuiet) printChanges(cli, answer.changes);
   if (isDetached) return;
   const { spec, stack } = await connection.call(ControlService.getStack, { ref });

@@ -23,6 +23,7 @@ import { isJobSpec } from '../tasks/job-config.ts';
 import { isRouteTarget, needsIngress } from '../tasks/network-needs.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { updateStateOf } from '../tasks/update-state.ts';
+import { guardsOf } from './lost-guards.ts';
 import { withSpec } from './next-service.ts';
 
 const field = 'spec.routes';
@@ -149,28 +150,6 @@ function setAuthPorts(
   }
   const task = { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 };
   reviseService(tx, service, withSpec(next, { ...spec, task }, imageDigests), nowMs);
-}
-
-/** The options that restrict who may use the route. */
-const guardsOf = ({ basicAuthSecret, forwardAuth, allowedAddresses }: Route): readonly string[] => [
-  ...(basicAuthSecret === '' ? [] : ['basic-auth']),
-  ...(forwardAuth === undefined ? [] : ['forward-auth']),
-  ...(allowedAddresses.length === 0 ? [] : ['allow']),
-];
-
-/** About routes that stay, but have lost a restriction. */
-export function lostGuardWarnings(
-  before: readonly Route[],
-  after: readonly Route[],
-): readonly string[] {
-  const earlier = new Map(before.map((route) => [routeKey(route), guardsOf(route)]));
-  return after.flatMap((route) => {
-    const lost =
-      earlier.get(routeKey(route))?.filter((one) => !guardsOf(route).includes(one)) ?? [];
-    return lost.length === 0
-      ? []
-      : `route ${routeKey(route)} loses ${lost.join(' and ')}: if that is not intended, write the route with all its options`;
-  });
 }
 
 function bypassWarnings({ endpoint, routes }: ServiceSpec): readonly string[] {

@@ -9715,6 +9715,168 @@ export const VolumeChunk: MessageCodec<VolumeChunk> = {
   },
 };
 
+export interface BackupArchive {
+  readonly location: string;
+  readonly atMs: number;
+  readonly sizeBytes: number;
+  readonly owner: string;
+  readonly isOwn: boolean;
+}
+export const BackupArchive: MessageCodec<BackupArchive> = {
+  typeName: 'tessera.v1.BackupArchive',
+  fields: [
+    { name: 'location', number: 1, type: 'string', shape: 'one' },
+    { name: 'atMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'sizeBytes', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'owner', number: 4, type: 'string', shape: 'one' },
+    { name: 'isOwn', number: 5, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { location: '', atMs: 0, sizeBytes: 0, owner: '', isOwn: false, ...init };
+  },
+  write(m, w) {
+    if (m.location !== '') w.uint32(10).string(m.location);
+    if (m.atMs !== 0) w.uint32(16).uint64(safe(m.atMs, 'atMs'));
+    if (m.sizeBytes !== 0) w.uint32(24).uint64(safe(m.sizeBytes, 'sizeBytes'));
+    if (m.owner !== '') w.uint32(34).string(m.owner);
+    if (m.isOwn !== false) w.uint32(40).bool(m.isOwn);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(BackupArchive.write, m);
+  },
+  read(r, end) {
+    const m = BackupArchive.create() as Mutable<BackupArchive>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.location = r.string();
+          break;
+        case 2:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 3:
+          m.sizeBytes = toSafe(r.uint64(), 'sizeBytes');
+          break;
+        case 4:
+          m.owner = r.string();
+          break;
+        case 5:
+          m.isOwn = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as BackupArchive;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return BackupArchive.read(r, r.len);
+  },
+};
+
+export interface ListVolumeBackupsRequest {
+  readonly ref: string;
+  readonly from: string;
+  readonly secret: string;
+}
+export const ListVolumeBackupsRequest: MessageCodec<ListVolumeBackupsRequest> = {
+  typeName: 'tessera.v1.ListVolumeBackupsRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'from', number: 2, type: 'string', shape: 'one' },
+    { name: 'secret', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', from: '', secret: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.from !== '') w.uint32(18).string(m.from);
+    if (m.secret !== '') w.uint32(26).string(m.secret);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListVolumeBackupsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListVolumeBackupsRequest.create() as Mutable<ListVolumeBackupsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.from = r.string();
+          break;
+        case 3:
+          m.secret = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListVolumeBackupsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListVolumeBackupsRequest.read(r, r.len);
+  },
+};
+
+export interface ListVolumeBackupsResponse {
+  readonly archives: readonly BackupArchive[];
+  readonly warnings: readonly string[];
+}
+export const ListVolumeBackupsResponse: MessageCodec<ListVolumeBackupsResponse> = {
+  typeName: 'tessera.v1.ListVolumeBackupsResponse',
+  fields: [
+    { name: 'archives', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => BackupArchive as MessageCodec<never> },
+    { name: 'warnings', number: 2, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { archives: [], warnings: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.archives) BackupArchive.write(v, w.uint32(10).fork()).ldelim();
+    for (const v of m.warnings) w.uint32(18).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListVolumeBackupsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListVolumeBackupsResponse.create() as Mutable<ListVolumeBackupsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.archives.push(BackupArchive.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.warnings.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListVolumeBackupsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListVolumeBackupsResponse.read(r, r.len);
+  },
+};
+
 export interface RestoreVolumeHeader {
   readonly ref: string;
   readonly nodeRef: string;
@@ -16063,6 +16225,8 @@ export interface WorkRequest {
     | { readonly kind: 'receiveVolume'; readonly receiveVolume: WorkReceiveVolume }
     | { readonly kind: 'removeVolume'; readonly removeVolume: WorkRemoveVolume }
     | { readonly kind: 'storeBackup'; readonly storeBackup: WorkStoreBackup }
+    | { readonly kind: 'listBackups'; readonly listBackups: WorkListBackups }
+    | { readonly kind: 'readBackup'; readonly readBackup: WorkReadBackup }
     | { readonly kind: 'localVolume'; readonly localVolume: WorkLocalVolume }
     | { readonly kind: 'findBlobs'; readonly findBlobs: WorkFindBlobs }
     | { readonly kind: 'uploadVolume'; readonly uploadVolume: WorkUploadVolume }
@@ -16093,6 +16257,8 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'receiveVolume', number: 91, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReceiveVolume as MessageCodec<never> },
     { name: 'removeVolume', number: 92, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkRemoveVolume as MessageCodec<never> },
     { name: 'storeBackup', number: 93, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkStoreBackup as MessageCodec<never> },
+    { name: 'listBackups', number: 94, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkListBackups as MessageCodec<never> },
+    { name: 'readBackup', number: 95, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadBackup as MessageCodec<never> },
     { name: 'localVolume', number: 99, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkLocalVolume as MessageCodec<never> },
     { name: 'findBlobs', number: 120, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkFindBlobs as MessageCodec<never> },
     { name: 'uploadVolume', number: 160, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkUploadVolume as MessageCodec<never> },
@@ -16155,6 +16321,12 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'storeBackup':
         WorkStoreBackup.write(m.kind.storeBackup, w.uint32(746).fork()).ldelim();
+        break;
+      case 'listBackups':
+        WorkListBackups.write(m.kind.listBackups, w.uint32(754).fork()).ldelim();
+        break;
+      case 'readBackup':
+        WorkReadBackup.write(m.kind.readBackup, w.uint32(762).fork()).ldelim();
         break;
       case 'localVolume':
         WorkLocalVolume.write(m.kind.localVolume, w.uint32(794).fork()).ldelim();
@@ -16243,6 +16415,12 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 93:
           m.kind = { kind: 'storeBackup', storeBackup: WorkStoreBackup.read(r, r.uint32() + r.pos) };
+          break;
+        case 94:
+          m.kind = { kind: 'listBackups', listBackups: WorkListBackups.read(r, r.uint32() + r.pos) };
+          break;
+        case 95:
+          m.kind = { kind: 'readBackup', readBackup: WorkReadBackup.read(r, r.uint32() + r.pos) };
           break;
         case 99:
           m.kind = { kind: 'localVolume', localVolume: WorkLocalVolume.read(r, r.uint32() + r.pos) };
@@ -17591,6 +17769,7 @@ export interface WorkStoreBackup {
   readonly atMs: number;
   readonly keep: number;
   readonly replacedAtMs: number;
+  readonly owner: string;
 }
 export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
   typeName: 'tessera.v1.WorkStoreBackup',
@@ -17600,9 +17779,10 @@ export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
     { name: 'atMs', number: 3, type: 'uint64', shape: 'one' },
     { name: 'keep', number: 4, type: 'uint32', shape: 'one' },
     { name: 'replacedAtMs', number: 5, type: 'uint64', shape: 'one' },
+    { name: 'owner', number: 6, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { directory: '', volumeName: '', atMs: 0, keep: 0, replacedAtMs: 0, ...init };
+    return { directory: '', volumeName: '', atMs: 0, keep: 0, replacedAtMs: 0, owner: '', ...init };
   },
   write(m, w) {
     if (m.directory !== '') w.uint32(10).string(m.directory);
@@ -17610,6 +17790,7 @@ export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
     if (m.atMs !== 0) w.uint32(24).uint64(safe(m.atMs, 'atMs'));
     if (m.keep !== 0) w.uint32(32).uint32(m.keep);
     if (m.replacedAtMs !== 0) w.uint32(40).uint64(safe(m.replacedAtMs, 'replacedAtMs'));
+    if (m.owner !== '') w.uint32(50).string(m.owner);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -17637,6 +17818,9 @@ export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
         case 5:
           m.replacedAtMs = toSafe(r.uint64(), 'replacedAtMs');
           break;
+        case 6:
+          m.owner = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -17646,6 +17830,138 @@ export const WorkStoreBackup: MessageCodec<WorkStoreBackup> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return WorkStoreBackup.read(r, r.len);
+  },
+};
+
+export interface WorkListBackups {
+  readonly volumeName: string;
+  readonly directory: string;
+  readonly store?: ObjectStore | undefined;
+}
+export const WorkListBackups: MessageCodec<WorkListBackups> = {
+  typeName: 'tessera.v1.WorkListBackups',
+  fields: [
+    { name: 'volumeName', number: 1, type: 'string', shape: 'one' },
+    { name: 'directory', number: 2, type: 'string', shape: 'one' },
+    { name: 'store', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => ObjectStore as MessageCodec<never> },
+  ],
+  create(init) {
+    return { volumeName: '', directory: '', ...init };
+  },
+  write(m, w) {
+    if (m.volumeName !== '') w.uint32(10).string(m.volumeName);
+    if (m.directory !== '') w.uint32(18).string(m.directory);
+    if (m.store !== undefined) ObjectStore.write(m.store, w.uint32(26).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkListBackups.write, m);
+  },
+  read(r, end) {
+    const m = WorkListBackups.create() as Mutable<WorkListBackups>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeName = r.string();
+          break;
+        case 2:
+          m.directory = r.string();
+          break;
+        case 3:
+          m.store = ObjectStore.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkListBackups;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkListBackups.read(r, r.len);
+  },
+};
+
+export interface BackupArchives {
+  readonly archives: readonly BackupArchive[];
+}
+export const BackupArchives: MessageCodec<BackupArchives> = {
+  typeName: 'tessera.v1.BackupArchives',
+  fields: [
+    { name: 'archives', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => BackupArchive as MessageCodec<never> },
+  ],
+  create(init) {
+    return { archives: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.archives) BackupArchive.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(BackupArchives.write, m);
+  },
+  read(r, end) {
+    const m = BackupArchives.create() as Mutable<BackupArchives>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.archives.push(BackupArchive.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as BackupArchives;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return BackupArchives.read(r, r.len);
+  },
+};
+
+export interface WorkReadBackup {
+  readonly path: string;
+}
+export const WorkReadBackup: MessageCodec<WorkReadBackup> = {
+  typeName: 'tessera.v1.WorkReadBackup',
+  fields: [
+    { name: 'path', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { path: '', ...init };
+  },
+  write(m, w) {
+    if (m.path !== '') w.uint32(10).string(m.path);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkReadBackup.write, m);
+  },
+  read(r, end) {
+    const m = WorkReadBackup.create() as Mutable<WorkReadBackup>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.path = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkReadBackup;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkReadBackup.read(r, r.len);
   },
 };
 
@@ -17831,6 +18147,7 @@ export interface WorkUp {
     | { readonly kind: 'upgradeProgress'; readonly upgradeProgress: UpgradeNodeProgress }
     | { readonly kind: 'volumeReady'; readonly volumeReady: VolumeReady }
     | { readonly kind: 'volumeChunk'; readonly volumeChunk: Uint8Array }
+    | { readonly kind: 'backupArchives'; readonly backupArchives: BackupArchives }
     | { readonly kind: 'foundBlobs'; readonly foundBlobs: FoundBlobs }
     | { readonly kind: 'nodeTaskStats'; readonly nodeTaskStats: NodeTaskStats }
     | { readonly kind: 'nodeUsage'; readonly nodeUsage: NodeUsage }
@@ -17854,6 +18171,7 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'upgradeProgress', number: 70, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => UpgradeNodeProgress as MessageCodec<never> },
     { name: 'volumeReady', number: 90, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => VolumeReady as MessageCodec<never> },
     { name: 'volumeChunk', number: 91, type: 'bytes', shape: 'one', oneof: 'body' },
+    { name: 'backupArchives', number: 92, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => BackupArchives as MessageCodec<never> },
     { name: 'foundBlobs', number: 120, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => FoundBlobs as MessageCodec<never> },
     { name: 'nodeTaskStats', number: 180, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeTaskStats as MessageCodec<never> },
     { name: 'nodeUsage', number: 220, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeUsage as MessageCodec<never> },
@@ -17901,6 +18219,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'volumeChunk':
         w.uint32(730).bytes(m.body.volumeChunk);
+        break;
+      case 'backupArchives':
+        BackupArchives.write(m.body.backupArchives, w.uint32(738).fork()).ldelim();
         break;
       case 'foundBlobs':
         FoundBlobs.write(m.body.foundBlobs, w.uint32(962).fork()).ldelim();
@@ -17968,6 +18289,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 91:
           m.body = { kind: 'volumeChunk', volumeChunk: r.bytes() };
+          break;
+        case 92:
+          m.body = { kind: 'backupArchives', backupArchives: BackupArchives.read(r, r.uint32() + r.pos) };
           break;
         case 120:
           m.body = { kind: 'foundBlobs', foundBlobs: FoundBlobs.read(r, r.uint32() + r.pos) };
@@ -35310,19 +35634,22 @@ export const RollbackStackRequest: MessageCodec<RollbackStackRequest> = {
 export interface RollbackStackResponse {
   readonly stack?: Stack | undefined;
   readonly changes: readonly StackChange[];
+  readonly warnings: readonly string[];
 }
 export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
   typeName: 'tessera.v1.RollbackStackResponse',
   fields: [
     { name: 'stack', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
     { name: 'changes', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackChange as MessageCodec<never> },
+    { name: 'warnings', number: 300, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { changes: [], ...init };
+    return { changes: [], warnings: [], ...init };
   },
   write(m, w) {
     if (m.stack !== undefined) Stack.write(m.stack, w.uint32(10).fork()).ldelim();
     for (const v of m.changes) StackChange.write(v, w.uint32(18).fork()).ldelim();
+    for (const v of m.warnings) w.uint32(2402).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35340,6 +35667,9 @@ export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
           break;
         case 2:
           m.changes.push(StackChange.read(r, r.uint32() + r.pos));
+          break;
+        case 300:
+          m.warnings.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -37719,6 +38049,7 @@ export const ControlService = {
   cancelVolumeMove: method('/tessera.v1.Control/CancelVolumeMove', false, false, CancelVolumeMoveRequest, CancelVolumeMoveResponse),
   adoptVolume: method('/tessera.v1.Control/AdoptVolume', false, false, AdoptVolumeRequest, AdoptVolumeResponse),
   backupVolume: method('/tessera.v1.Control/BackupVolume', false, true, BackupVolumeRequest, VolumeChunk),
+  listVolumeBackups: method('/tessera.v1.Control/ListVolumeBackups', false, false, ListVolumeBackupsRequest, ListVolumeBackupsResponse),
   restoreVolume: method('/tessera.v1.Control/RestoreVolume', true, true, RestoreVolumeRequest, RestoreVolumeResponse),
   listTasks: method('/tessera.v1.Control/ListTasks', false, false, ListTasksRequest, ListTasksResponse),
   getTask: method('/tessera.v1.Control/GetTask', false, false, GetTaskRequest, GetTaskResponse),

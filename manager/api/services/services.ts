@@ -37,7 +37,6 @@ import { requireDependencies } from '../../services/service-dependencies.ts';
 import { requireNoServiceConflict } from '../../services/service-networks.ts';
 import { isolationWarnings, withLoginOf } from '../../services/service-like.ts';
 import { imageVolumeWarnings } from '../../services/data-warnings.ts';
-import { routesOf } from '../../store/route-keys.ts';
 import { serviceWarnings } from '../../services/service-warnings.ts';
 import {
   isRollback,
@@ -47,7 +46,8 @@ import {
 } from '../../services/update-service.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
 import { newService, requireNameFree, resolveReferences } from '../../services/write-service.ts';
-import { attachAuthServers, lostGuardWarnings } from '../../services/service-routes.ts';
+import { lostGuardWarnings, neighboursOf } from '../../services/lost-guards.ts';
+import { attachAuthServers } from '../../services/service-routes.ts';
 
 type ServiceHandlers = Pick<
   ControlHandlers,
@@ -148,15 +148,18 @@ export function serviceHandlers(options: ControlOptions, resolve: ResolveImages)
       const { digests, unknown } = found instanceof Promise ? await found : found;
       // Write nothing if the client has cancelled the call in the meantime.
       context.signal.throwIfAborted();
-      let before: Service | undefined;
+      let lost: readonly string[] = [];
       const result = await store.update((tx) => {
-        before = findService(tx, request.ref);
-        return updateService(tx, request, digests, options.clock.now());
+        const before = findService(tx, request.ref);
+        const id = updateService(tx, request, digests, options.clock.now());
+        const after = findService(tx, id);
+        const others = neighboursOf(tx, [before, after]);
+        lost = lostGuardWarnings([before, ...others], [after, ...others]);
+        return id;
       });
       const { value: serviceId } = result;
       options.log.info('service updated', { serviceId, isRollback: isRollback(request) });
       const { service, warnings } = written(result, unknown);
-      const lost = lostGuardWarnings(routesOf(before), routesOf(service));
       return UpdateServiceResponse.create({ service, warnings: [...lost, ...warnings] });
     },
 

@@ -58,6 +58,7 @@ async function make(
 
 function warningsOf(answer: Answer): readonly string[] {
   if (answer.kind === 'updateService') return answer.updateService.warnings;
+  if (answer.kind === 'rollbackStack') return answer.rollbackStack.warnings;
   if (answer.kind === 'removeStack') return answer.removeStack.warnings;
   return answer.kind === 'deployStack' ? answer.deployStack.warnings : [];
 }

@@ -40,8 +40,7 @@ import { pageOf } from '../pages.ts';
 import { redactStack } from '../../objects/redact.ts';
 import { findStack } from '../../objects/refs.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
-import { lostGuardWarnings } from '../../services/service-routes.ts';
-import { routesOf } from '../../store/route-keys.ts';
+import { lostGuardWarnings } from '../../services/lost-guards.ts';
 import { serviceWarnings } from '../../services/service-warnings.ts';
 import { requestRemoval, rollBackStack } from '../../stacks/stack-requests.ts';
 
@@ -142,10 +141,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [
-          ...lostGuardWarnings(
-            before.flatMap(routesOf),
-            servicesOfStack(tx, name).flatMap(routesOf),
-          ),
+          ...lostGuardWarnings(before, servicesOfStack(tx, name)),
           ...movedPortWarnings(before, spec),
           ...renamedWarnings(before, spec),
           ...staleFileWarnings(tx, name, changes),
@@ -165,14 +161,20 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
     },
 
     async rollbackStack(request) {
-      const result = await store.update((tx) =>
-        rollBackStack(tx, request, { random, nowMs: clock.now() }),
-      );
+      let warnings: readonly string[] = [];
+      const result = await store.update((tx) => {
+        const { name } = findStack(tx, request.ref);
+        const before = servicesOfStack(tx, name);
+        const restored = rollBackStack(tx, request, { random, nowMs: clock.now() });
+        warnings = lostGuardWarnings(before, servicesOfStack(tx, name));
+        return restored;
+      });
       const { stack, number, changes } = result.value;
       log.info('stack rolled back by the user', { stack: stack.name, revision: number });
       return RollbackStackResponse.create({
         stack: committed(result, 'stack', stack.id),
         changes,
+        warnings,
       });
     },
 
