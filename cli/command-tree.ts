@@ -337,6 +337,7 @@ const volumeCommands: readonly LeafCommand[] = [
     () => import('./commands/volume/convert.ts'),
   ),
   leaf('backup', 'Back up a volume', () => import('./commands/volume/backup.ts')),
+  leaf('backups', 'List the backups of a volume', () => import('./commands/volume/backups.ts')),
   leaf('restore', 'Restore a volume from a backup', () => import('./commands/volume/restore.ts')),
   leaf('rm', 'Remove one or more volumes', () => import('./commands/volume/rm.ts'), 'remove'),
   leaf('prune', 'Remove unused volumes', () => import('./commands/volume/prune.ts')),

@@ -85,3 +85,4 @@ export {
 } from './replicas.ts';
 export { coarseUsage, fineUsage, noSample } from './usage-steps.ts';
 export type { UsageResolution } from './usage-steps.ts';
+export { backupName, backupOwner, parseBackupName } from './backup-names.ts';

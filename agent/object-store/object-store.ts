@@ -1,30 +1,28 @@
 /** Port for an object in an S3-compatible store. Real: `s3-store-io.ts`. */
+import { parseBackupName } from '#proto';
 import type { ObjectStore } from '#proto';
+
+export interface ListedFile {
+  /** Without its folder. */
+  readonly name: string;
+  readonly sizeBytes: number;
+}
 
 export interface StoredObject {
   /** Yields the number of bytes written so far. The object appears atomically on completion. */
   write(chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<number>;
   /** NOT_FOUND if it does not exist. */
   read(signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** With the key as a folder: its objects whose names begin with `prefix`. */
+  list(prefix: string, signal: AbortSignal): Promise<readonly ListedFile[]>;
   /** Deletes older backups of the same volume: see `outdated`. */
   prune(keep: number, signal: AbortSignal, replacedAtMs?: number): Promise<void>;
 }
 
 export type OpenObject = (store: ObjectStore) => StoredObject;
 
-/** The suffix of volume backup names, e.g. `db-20260131T030000Z.tar`. */
-const timePattern = /\d{8}T\d{6}Z\.tar(?:\.gz)?$/;
-
-/** The prefix shared by all backups of the same volume; empty if `key` has no timestamp. */
-export function prefixOf(key: string): string {
-  return timePattern.test(key) ? key.replace(timePattern, '') : '';
-}
-
-/** A time as it is written in the names of backups. */
-export const stampOf = (atMs: number): string =>
-  Temporal.Instant.fromEpochMilliseconds(atMs)
-    .toString()
-    .replaceAll(/[-:]|\.\d+/g, '');
+/** The prefix shared by the backups of all volumes with the same name; empty if `key` has no timestamp. */
+export const prefixOf = (key: string): string => parseBackupName(key)?.prefix ?? '';
 
 /** The `keys` that are backups of the same volume, except the newest `keep` and those up to `replacedAtMs`, whose data was lost. */
 export function outdated(
@@ -33,11 +31,15 @@ export function outdated(
   keep: number,
   replacedAtMs: number,
 ): readonly string[] {
-  const prefix = prefixOf(key);
-  if (prefix === '' || keep === 0) return [];
-  const lastOfLost = `${prefix}${stampOf(replacedAtMs)}.tar`;
-  const same = keys.filter((one) => prefixOf(one) === prefix && one > lastOfLost).toSorted();
-  return same.slice(0, Math.max(0, same.length - keep));
+  const own = parseBackupName(key);
+  if (own === undefined || keep === 0) return [];
+  const same = keys.filter((one) => {
+    const { prefix, owner, atMs = 0 } = parseBackupName(one) ?? {};
+    return prefix === own.prefix && owner === own.owner && atMs > replacedAtMs;
+  });
+  // If the clock was set back, the backup that was just written is not the last by name.
+  const older = same.filter((one) => one !== key).toSorted();
+  return older.slice(0, Math.max(0, older.length - (keep - 1)));
 }
 
 /** Part size in MiB by part number. Stores accept at most 10,000 parts; some require equal sizes, so sizes grow late. */

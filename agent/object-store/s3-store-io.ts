@@ -5,7 +5,7 @@ import type { Transform } from 'node:stream';
 import { ClusterError, hasCode, messageOf } from '#lib';
 import type { Logger, Ms } from '#lib';
 import type { ObjectStore } from '#proto';
-import type { OpenObject, StoredObject } from './object-store.ts';
+import type { ListedFile, OpenObject, StoredObject } from './object-store.ts';
 import { outdated, partSizeOf, prefixOf } from './object-store.ts';
 import { S3Client, S3Error, elementsOf } from './s3-client-io.ts';
 import type { S3Options } from './s3-client-io.ts';
@@ -73,6 +73,17 @@ class S3Object implements StoredObject {
     }
   }
 
+  async list(prefix: string, signal: AbortSignal): Promise<readonly ListedFile[]> {
+    const { key: folder } = this.#store;
+    const client = new S3Client(this.#store, this.#options);
+    try {
+      const objects = await listed(client, `${folder}${prefix}`, signal);
+      return objects.map((one) => ({ ...one, name: one.name.slice(folder.length) }));
+    } finally {
+      client.close();
+    }
+  }
+
   async prune(keep: number, signal: AbortSignal, replacedAtMs = 0): Promise<void> {
     const { key } = this.#store;
     const prefix = prefixOf(key);
@@ -80,7 +91,8 @@ class S3Object implements StoredObject {
     try {
       await this.#removeUnfinished(client, signal);
       if (prefix === '' || keep === 0) return;
-      for (const old of outdated(await listed(client, prefix, signal), key, keep, replacedAtMs))
+      const keys = (await listed(client, prefix, signal)).map(({ name }) => name);
+      for (const old of outdated(keys, key, keep, replacedAtMs))
         await client.ask({ method: 'DELETE', key: old }, signal);
     } finally {
       client.close();
@@ -110,13 +122,13 @@ class S3Object implements StoredObject {
   }
 }
 
-/** All keys with this prefix. RUNTIME_ERROR if the list never ends. */
+/** All objects with this prefix, named by their keys. RUNTIME_ERROR if the list never ends. */
 async function listed(
   client: S3Client,
   prefix: string,
   signal: AbortSignal,
-): Promise<readonly string[]> {
-  const keys: string[] = [];
+): Promise<readonly ListedFile[]> {
+  const objects: ListedFile[] = [];
   const tokens = new Set<string>();
   for (let next: string | undefined = ''; next !== undefined; ) {
     if (tokens.has(next) || tokens.size === pagesMax)
@@ -130,10 +142,11 @@ async function listed(
       ...(next === '' ? {} : { 'continuation-token': next }),
     };
     const { text }: { text: string } = await client.ask({ method: 'GET', key: '', query }, signal);
-    keys.push(...keysOf(text));
+    const sizes = elementsOf(text, 'Size');
+    objects.push(...keysOf(text).map((name, at) => ({ name, sizeBytes: Number(sizes[at]) || 0 })));
     [next] = elementsOf(text, 'NextContinuationToken');
   }
-  return keys;
+  return objects;
 }
 
 /** The keys in a response with `encoding-type=url`. */

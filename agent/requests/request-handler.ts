@@ -32,6 +32,8 @@ import { upgrade } from './upgrade.ts';
 import { readRecentUsage, readUsage } from './usage.ts';
 import {
   changeLocalVolume,
+  listBackups,
+  readBackup,
   receiveVolume,
   sendVolume,
   storeBackup,
@@ -253,6 +255,10 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return changeLocalVolume(kind.localVolume, context);
     case 'storeBackup':
       return storeBackup(kind.storeBackup, context);
+    case 'listBackups':
+      return listBackups(kind.listBackups, context);
+    case 'readBackup':
+      return readBackup(kind.readBackup, context);
     case 'uploadVolume':
       return uploadVolume(kind.uploadVolume, context);
     case undefined:

@@ -1,9 +1,18 @@
 /** Copies, backups and removals of volumes on this host. */
 import { ClusterError } from '#lib';
-import { LocalVolumeAction, VolumeReady, WorkSendVolume, mountsLocalVolume } from '#proto';
+import {
+  BackupArchive,
+  LocalVolumeAction,
+  VolumeReady,
+  WorkSendVolume,
+  mountsLocalVolume,
+  parseBackupName,
+} from '#proto';
 import type {
   ObjectStore,
+  WorkListBackups,
   WorkLocalVolume,
+  WorkReadBackup,
   WorkReceiveVolume,
   WorkStoreBackup,
   WorkUploadVolume,
@@ -71,6 +80,34 @@ export async function uploadVolume(
 export function storeBackup(request: WorkStoreBackup, context: RequestContext): Promise<void> {
   const { volumes, stream, signal } = context;
   return volumes.storeBackup(request, chunksOf(stream, 'backup'), signal);
+}
+
+/** As many as a schedule can keep, and they fit into one message. */
+const listedMax = 10_000;
+
+export async function listBackups(
+  { volumeName, directory, store }: WorkListBackups,
+  context: RequestContext,
+): Promise<void> {
+  const prefix = `${volumeName}-`;
+  const files = await (store === undefined
+    ? context.volumes.listBackups(directory, prefix)
+    : objectOf(store, context).list(prefix, context.signal));
+  const archives = files
+    .flatMap(({ name: location, sizeBytes }) => {
+      const { prefix: found, atMs = 0, owner = '' } = parseBackupName(location) ?? {};
+      return found === prefix
+        ? BackupArchive.create({ location, sizeBytes, atMs: Math.max(atMs, 0), owner })
+        : [];
+    })
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .slice(-listedMax);
+  await sendUp(context, { kind: 'backupArchives', backupArchives: { archives } });
+}
+
+export async function readBackup({ path }: WorkReadBackup, context: RequestContext): Promise<void> {
+  for await (const volumeChunk of context.volumes.readBackup(path))
+    await sendUp(context, { kind: 'volumeChunk', volumeChunk });
 }
 
 export function changeLocalVolume(

@@ -2,17 +2,13 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger, Ms } from '#lib';
-import { makeFolders } from '#lib/folders-io';
-import type { TaskVolume, VolumeReport, WorkRemoveVolume, WorkStoreBackup } from '#proto';
+import type { TaskVolume, VolumeReport, WorkRemoveVolume } from '#proto';
 import { pathExists } from '../host/mounts-io.ts';
-import { outdated, stampOf } from '../object-store/object-store.ts';
+import { listBackups, readBackup, storeBackup } from './backup-folder-io.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
-import { backupScript } from './copy-scripts.ts';
-import { writingTo } from './disk-space-io.ts';
 import { ignoreMissing, leftovers, removeCopies } from './leftovers-io.ts';
 import { boundFolder, mountStorage, unmountStorage } from './mounted-storage-io.ts';
 import { isPaused } from './pause-io.ts';
-import { feedTo } from './pipe-io.ts';
 import { VolumeCopier } from './volume-copier-io.ts';
 import {
   readState,
@@ -45,6 +41,8 @@ export function clusterVolumes(
 class VolumeFolders implements ClusterVolumes {
   readonly isPaused = isPaused;
   readonly storeBackup = storeBackup;
+  readonly listBackups = listBackups;
+  readonly readBackup = readBackup;
   readonly send: ClusterVolumes['send'];
   readonly prepare: ClusterVolumes['prepare'];
   readonly receive: ClusterVolumes['receive'];
@@ -243,27 +241,3 @@ export async function asRuntimeError<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** Backups in a folder of this host. */
-async function storeBackup(
-  request: WorkStoreBackup,
-  chunks: AsyncIterable<Uint8Array>,
-  signal: AbortSignal,
-): Promise<void> {
-  const { directory, volumeName, atMs, keep, replacedAtMs } = request;
-  const name = `${volumeName}-${stampOf(atMs)}.tar`;
-  const path = join(directory, name);
-  await makeFolders(directory, 0o700).catch((cause: unknown) => {
-    const text = `cannot create the backup folder ${directory}: ${messageOf(cause)}`;
-    throw new ClusterError('FAILED_PRECONDITION', text, { cause });
-  });
-  try {
-    await writingTo(directory, () =>
-      feedTo('writing the backup', backupScript, [path, volumeName], chunks, signal),
-    );
-  } catch (error) {
-    await rm(`${path}.part`, { force: true });
-    throw error;
-  }
-  const archives = (await readdir(directory)).filter((one) => one.endsWith('.tar'));
-  for (const old of outdated(archives, name, keep, replacedAtMs))
-    await rm(join(directory, old), { force: true });
-}

@@ -7,6 +7,7 @@ import type {
   WorkSendVolume,
   WorkStoreBackup,
 } from '#proto';
+import type { ListedFile } from '../object-store/object-store.ts';
 
 /** Calls for one volume do not overlap: UNAVAILABLE while another is in progress. RUNTIME_ERROR for host errors. */
 export interface ClusterVolumes {
@@ -52,4 +53,8 @@ export interface ClusterVolumes {
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void>;
+  /** The files of a host folder whose names begin with `prefix`; none if it does not exist. */
+  listBackups(directory: string, prefix: string): Promise<readonly ListedFile[]>;
+  /** An archive on this host, uncompressed. NOT_FOUND, or INVALID_ARGUMENT if the file is no archive. */
+  readBackup(path: string): AsyncIterable<Uint8Array>;
 }

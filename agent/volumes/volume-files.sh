@@ -126,7 +126,7 @@ restore)
 # same volume that have not been written to for an hour: their host went down. Arguments: path, volume name.
 backup)
   umask 077
-  find "${1%/*}" -maxdepth 1 -name "$2-????????T??????Z.tar.part" -mmin +60 -delete
+  find "${1%/*}" -maxdepth 1 -name "$2-????????T??????Z*.tar.part" -mmin +60 -delete
   cat >"$1.part"; sync "$1.part"; mv "$1.part" "$1"; sync "${1%/*}/"
   ;;
 esac

@@ -3,6 +3,7 @@ import type { Node } from '#proto';
 import type { Connection } from '#client/connection';
 import { listNodes } from '#client/lists';
 import type { Printable } from '../output/format.ts';
+import { sameNodeWarning } from '#spec/validation';
 import { ago } from '#spec/units';
 
 /** Host names by node id. */
@@ -60,3 +61,12 @@ export const printable = (volume: Volume): Printable => ({
   json: toJson(Volume, volume),
   fields: toFields(Volume, volume),
 });
+
+export async function backupWarnings(
+  connection: Connection,
+  volume: Volume | undefined,
+): Promise<readonly string[]> {
+  if (volume?.spec?.backup?.url !== '') return [];
+  const hostnames = await hostnamesOf(connection);
+  return sameNodeWarning(volume, (id) => hostnames.get(id) ?? id);
+}

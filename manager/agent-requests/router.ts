@@ -22,6 +22,7 @@ export type AgentAnswer = Extract<
       | 'upgradeProgress'
       | 'volumeReady'
       | 'volumeChunk'
+      | 'backupArchives'
       | 'foundBlobs'
       | 'nodeUsage'
       | 'recentUsage'
@@ -271,6 +272,7 @@ export class AgentRequestRouter {
       case 'upgradeProgress':
       case 'volumeReady':
       case 'volumeChunk':
+      case 'backupArchives':
       case 'foundBlobs':
       case 'nodeUsage':
       case 'recentUsage':

@@ -47,6 +47,7 @@ import { statsHandlers } from './services/task-stats.ts';
 import { taskHandlers } from './services/tasks.ts';
 import { usageHandlers } from './services/usage.ts';
 import { upgradeHandlers } from './nodes/upgrade-node.ts';
+import { volumeBackupHandlers } from './volumes/volume-backups.ts';
 import { volumeDataHandlers } from './volumes/volume-data.ts';
 import { volumeHandlers } from './volumes/volumes.ts';
 import { summaryHandlers } from './watch-summary.ts';
@@ -71,6 +72,7 @@ const groups = [
   routeCertificateHandlers,
   volumeHandlers,
   volumeDataHandlers,
+  volumeBackupHandlers,
   localVolumeHandlers,
   serviceHandlers,
   stackHandlers,

@@ -160,6 +160,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   adoptVolume: write('volume', 'adopt', 'deployer'),
   // With a URL, it writes to an object store.
   backupVolume: write('volume', 'backup', 'deployer'),
+  listVolumeBackups: read('volume', 'backups', 'deployer'),
   restoreVolume: write('volume', 'restore', 'deployer'),
   // Local volumes have no owner.
   convertVolume: write('local-volume', 'convert', 'deployer', clusterWide),

@@ -20,6 +20,7 @@ import {
   requireUnlocked,
 } from './changes.ts';
 import type { Change } from './changes.ts';
+import { onNode } from './fields.ts';
 import { containersOf, imageOf, stackOfImage } from './images.ts';
 import { storeNeed } from './references.ts';
 import { Scope, hostRefusal, stackOf } from './scope.ts';
@@ -34,6 +35,8 @@ export interface Confinement {
   requireBackup(volume: Volume, secret: string | undefined): void;
   /** `nodeId`: the node that the caller has chosen; '' = none. */
   requireRestore(volume: Volume, secret: string | undefined, nodeId: string): void;
+  /** Reading archives from a path of a node that the caller has chosen. */
+  requireNodeFiles(volume: Volume): void;
   /** Storing an image under a name; '' = under the names in its archive. */
   requirePush(name: string): void;
   /** A pull gives a name back to the registry's image, for all stacks. */
@@ -159,6 +162,11 @@ export function confine(
         requireVolumeData(scope, volume, secret);
         requireReplaceableData(scope, volume.spec);
         if (nodeId !== volume.nodeId) requireNodeChoice(scope, volume.spec, nodeId);
+      }),
+    requireNodeFiles: ({ spec }) =>
+      check((scope) => {
+        const need = onNode('a path on a node', 'use a file of your own machine');
+        scope.require(stackOf(spec), `volume ${spec?.name}`, [{ ...need, field: 'url' }]);
       }),
     requirePush: (name) => check((scope) => requirePush(scope, name)),
     requirePull: () =>

@@ -6,6 +6,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { isJob } from '../tasks/job-config.ts';
 import { constraintsOf, isGlobal, replicasOf } from '../tasks/service-config.ts';
 import { isWanted } from '../tasks/task-state.ts';
+import { serviceBackupWarnings } from '../volumes/backup-places.ts';
 import { sharedVolumesIn, unsharedMountsOf } from '../volumes/sole-writer.ts';
 
 /** Tasks of a service that are looked at for the volumes of their images. */
@@ -106,5 +107,6 @@ export function dataWarnings(tx: ReadTransaction, service: Service): readonly st
     ...(isJob(service) ? [] : writerWarnings(tx, service, spec)),
     ...new Set(mayMove ? mounts.flatMap(stayingWarning) : []),
     ...imageVolumeWarnings(tx, service),
+    ...serviceBackupWarnings(tx, spec),
   ];
 }

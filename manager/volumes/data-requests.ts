@@ -12,7 +12,7 @@ import { adoptCopy, cancelMove, isComplete, isRestoredInPlace } from './volume-c
 import { companions, isUnprepared, usersOf, waitingFor } from './volume-users.ts';
 
 export const nameOf = ({ spec, id }: Volume): string => spec?.name ?? id;
-const hostOf = (node: Node): string => node.description?.hostname || node.id;
+export const hostOf = (node: Node): string => node.description?.hostname || node.id;
 
 export function refused(message: string): ClusterError {
   return new ClusterError('FAILED_PRECONDITION', message);

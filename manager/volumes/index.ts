@@ -14,6 +14,7 @@
  * | `volume-changes.ts` | how a volume's record changes when its data moves or is replaced |
  * | `volume-mover.ts` | runs these steps |
  * | `volume-backups.ts` | archives volumes on their schedule |
+ * | `backup-places.ts` | tells whose an archive is, and whether it would survive the volume's node |
  * | `object-store.ts` | finds S3-compatible stores and their credentials |
  * | `transfers.ts` | copies data from node to node |
  * | `task-verdict.ts` | tells the orchestrator when tasks must stop because of a move |

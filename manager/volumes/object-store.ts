@@ -1,7 +1,7 @@
 /** S3-compatible stores for backups: their URLs, and the credentials in cluster secrets. Has no side effects. */
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
-import { ObjectStore } from '#proto';
+import { ObjectStore, backupName } from '#proto';
 import type { StorePlace } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
 
@@ -18,13 +18,10 @@ const defaultRegion = 'us-east-1';
 
 const isObject = (path: string): boolean => /\.tar(?:\.gz)?$/.test(path);
 
-/** The key of a new backup at `place`. */
-export function backupKey({ path }: StorePlace, volumeName: string, atMs: Ms): string {
+/** The key of a new backup at `place`. Retention deletes none without an `owner`. */
+export function backupKey({ path }: StorePlace, volumeName: string, atMs: Ms, owner = ''): string {
   if (isObject(path)) return path;
-  const time = Temporal.Instant.fromEpochMilliseconds(atMs)
-    .toString()
-    .replaceAll(/[-:]|\.\d+/g, '');
-  return `${path === '' ? '' : `${path}/`}${volumeName}-${time}.tar`;
+  return `${path === '' ? '' : `${path}/`}${backupName(volumeName, atMs, owner)}`;
 }
 
 /** The key of an existing archive. INVALID_ARGUMENT if the URL names a folder. */

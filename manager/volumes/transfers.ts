@@ -11,7 +11,12 @@ import {
   WorkUploadVolume,
 } from '#proto';
 import type { ObjectStore, RegistryAuth, Volume, WorkRemoveVolume } from '#proto';
-import type { AgentAnswer, AgentExchange, AgentRequestRouter } from '../agent-requests/index.ts';
+import type {
+  AgentAnswer,
+  AgentExchange,
+  AgentRequestKind,
+  AgentRequestRouter,
+} from '../agent-requests/index.ts';
 import { connectNodes } from '../streams/open-stream.ts';
 import type { BackupTransfers } from './volume-backups.ts';
 
@@ -112,12 +117,41 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
   }
 
   /** What the node sends. Leaving the iteration cancels the request. */
-  async *send(
+  send(
     nodeId: string,
     sendVolume: WorkSendVolume,
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array> {
-    const exchange = this.#request(nodeId, { kind: 'sendVolume', sendVolume }, signal);
+    return this.#chunks(nodeId, { kind: 'sendVolume', sendVolume }, signal);
+  }
+
+  /** As `receive`, with an archive in a folder of a node. */
+  async restore(
+    fromNodeId: string,
+    path: string,
+    toNodeId: string,
+    receiveVolume: WorkReceiveVolume,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const chunks = this.#chunks(fromNodeId, { kind: 'readBackup', readBackup: { path } }, signal);
+    try {
+      // A mistyped path fails before the volume is locked.
+      const first = await chunks.next();
+      await this.receive(toNodeId, receiveVolume, signal, async function* () {
+        if (first.done !== true) yield first.value;
+        yield* chunks;
+      });
+    } finally {
+      await chunks.return(undefined);
+    }
+  }
+
+  async *#chunks(
+    nodeId: string,
+    kind: AgentRequestKind,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    const exchange = this.#request(nodeId, kind, signal);
     for await (const answer of exchange.answers)
       if (answer.kind === 'volumeChunk') yield answer.volumeChunk;
     signal.throwIfAborted();
@@ -162,7 +196,8 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
     { id, nodeId, epoch, sinceEpoch, replacedAtMs, spec }: Volume,
     atMs: Ms,
     signal: AbortSignal,
-    store?: ObjectStore,
+    store: ObjectStore | undefined,
+    owner: string,
   ): Promise<number> {
     const policy = spec?.backup;
     if (policy === undefined) return 0;
@@ -178,6 +213,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
       keep,
       replacedAtMs,
       atMs,
+      owner,
       volumeName: spec?.name ?? '',
     });
     const exchange = this.#request(policy.nodeId, { kind: 'storeBackup', storeBackup }, signal);

@@ -7,6 +7,7 @@ import { parseStoreUrl } from '#spec/validation';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import type { ReadTransaction, Subscription } from '../store/types.ts';
+import { knowsOwners, ownerOfBackups } from './backup-places.ts';
 import { backupKey, objectStoreOf } from './object-store.ts';
 
 /** Pause after a failed backup, unless the schedule is shorter. */
@@ -26,6 +27,7 @@ export interface BackupTransfers {
     atMs: Ms,
     signal: AbortSignal,
     store: ObjectStore | undefined,
+    owner: string,
   ): Promise<number>;
 }
 
@@ -41,19 +43,25 @@ export function backupDueMs({ spec, nodeId, isRemoving, isFresh, lastBackup, sea
 }
 
 /** Undefined if the policy names a node. */
-function targetOf(tx: ReadTransaction, { spec }: Volume, atMs: Ms): ObjectStore | undefined {
+function targetOf(tx: ReadTransaction, volume: Volume, atMs: Ms): ObjectStore | undefined {
+  const { spec } = volume;
   const { url = '', secret = '' } = spec?.backup ?? {};
   if (url === '') return undefined;
   const place = parseStoreUrl(url);
-  return objectStoreOf(tx, secret, place, backupKey(place, spec?.name ?? '', atMs));
+  return objectStoreOf(
+    tx,
+    secret,
+    place,
+    backupKey(place, spec?.name ?? '', atMs, ownerOfBackups(tx, volume)),
+  );
 }
 
-/** An older agent would delete the backups of lost data, so it deletes none. */
+/** An older agent would delete the backups of other volumes with the same name, so it deletes none. */
 function withSafeRetention(tx: ReadTransaction, volume: Volume): Volume {
-  const { spec, nodeId, replacedAtMs } = volume;
-  if (replacedAtMs === 0 || spec?.backup === undefined) return volume;
+  const { spec, nodeId } = volume;
+  if (spec?.backup === undefined) return volume;
   const writer = tx.get('node', spec.backup.url === '' ? spec.backup.nodeId : nodeId);
-  if ((writer?.description?.storeVersion ?? 0) >= 3) return volume;
+  if (knowsOwners(writer)) return volume;
   return { ...volume, spec: { ...spec, backup: { ...spec.backup, keep: keepAll } } };
 }
 
@@ -108,9 +116,10 @@ export class VolumeBackups implements LeaderLoop {
   async #attempt(volume: Volume, atMs: Ms, target: ObjectStore | undefined): Promise<number> {
     const { clock, store, transfers } = this.#options;
     const { signal } = this.#abort;
+    const owner = store.view((tx) => ownerOfBackups(tx, volume));
     for (let count = 1; ; count++) {
       try {
-        return await transfers.backup(volume, atMs, signal, target);
+        return await transfers.backup(volume, atMs, signal, target, owner);
       } catch (error) {
         const mayPass = hasCode(error, 'UNAVAILABLE') || hasCode(error, 'DATA_LOSS');
         if (!mayPass || count === attemptsMax) throw error;

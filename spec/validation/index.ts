@@ -28,3 +28,4 @@ export { validateNodeAffinity } from './placement/validate-node-affinity.ts';
 export { validateName, validateServiceSpec } from './service/validate-service.ts';
 export { isTaintKey, isTaintValue } from './placement/validate-tolerations.ts';
 export { checkedVolumeSpec } from './validate-volume.ts';
+export { parseNodePath, sameNodeWarning } from './backup-place.ts';

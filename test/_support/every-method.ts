@@ -136,6 +136,7 @@ export function everyMethod(
     cancelVolumeMove: ['deployer', { ref: volume }],
     adoptVolume: ['deployer', { ref: volume, nodeRef: 'host1' }],
     backupVolume: ['deployer', { ref: volume }],
+    listVolumeBackups: ['deployer', { ref: volume }],
     restoreVolume: ['deployer', { part: { kind: 'header', header: { ref: volume } } }],
     findImageLayers: ['deployer', {}],
     loadImage: [

@@ -154,7 +154,8 @@ export class TinyS3 {
     const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && key > after);
     const page = keys.toSorted().slice(0, 2);
     const contents = page.map(
-      (key) => `<Contents><Key>${encodeURIComponent(key)}</Key></Contents>`,
+      (key) =>
+        `<Contents><Key>${encodeURIComponent(key)}</Key><Size>${this.objects.get(key)?.length}</Size></Contents>`,
     );
     const next =
       keys.length > 2 ? `<NextContinuationToken>${page.at(-1)}</NextContinuationToken>` : '';

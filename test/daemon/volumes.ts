@@ -64,7 +64,7 @@ test('data follows its task on a drain, and comes back from a backup after a los
   await tsctl('volume', 'update', ...policy, 'db');
   await poll('a scheduled backup', () =>
     Promise.resolve(
-      existsSync(backups) && /^db-\d{8}T\d{6}Z\.tar$/.test(readdirSync(backups).join()),
+      existsSync(backups) && /^db-\d{8}T\d{6}Z-\w{12}\.tar$/.test(readdirSync(backups).join()),
     ),
   );
 
@@ -106,6 +106,52 @@ test('data follows its task on a drain, and comes back from a backup after a los
   await tsctl('volume', 'restore', 'db', archive);
   const third = await running(second);
   t.is(readFileSync(join(folderOf(daemonOf(third), id), 'rows'), 'utf8'), 'one');
+});
+
+test('a new volume keeps the backups of a removed one with its name, and is restored from them', async (t) => {
+  const lab = await SimulatedLab.up(2);
+  t.teardown(() => lab.close());
+  for (const daemon of lab.hosts.map((host) => lab.daemon(host))) {
+    await daemon.stop();
+    daemon.clusterVolumes = clusterVolumes(join(daemon.directory, 'volumes'));
+    await daemon.start();
+  }
+  await awaitReady(lab.daemon('host1'), 2);
+  const tsctl = (line: string): Promise<string> => lab.tsctl(line.split(' '));
+  const folder = `host1:${join(lab.daemon('host1').directory, 'backups')}`;
+  const backUpNewVolume = async (host: string, rows: string) => {
+    const mount = '--mount type=cluster,source=db,target=/data';
+    await tsctl(`service create --name db --constraint node.hostname==${host} ${mount} busybox`);
+    const [{ id }] = JSON.parse(await tsctl('volume inspect db')) as [VolumeView];
+    const path = join(folderOf(lab.daemon(host), id), 'rows');
+    writeFileSync(path, rows);
+    const schedule = `--backup-every 1h --backup-keep 1 --backup-to ${folder}`;
+    const { stderr } = await lab.tryTsctl(`volume update ${schedule} db`.split(' '));
+    await poll('a backup', async () => (await tsctl('volume ls')).match(/ago.* ago/) !== null);
+    await tsctl('service rm db');
+    return { path, stderr };
+  };
+  const first = await backUpNewVolume('host1', 'precious');
+  t.regex(first.stderr, /the backups of volume db are on host1 like its data/);
+  t.regex(await tsctl('volume ls'), /ago \(on the same node\)/);
+  await tsctl('volume rm db');
+  t.regex((await lab.tryTsctl(['volume', 'backups', 'db'])).stderr, /not found.* add --from/);
+  const archive = (await tsctl(`volume backups -q --from ${folder} db`)).trim();
+
+  const second = await backUpNewVolume('host2', '');
+  t.is(second.stderr, '');
+  const listed = await tsctl('volume backups db');
+  t.log(listed);
+  t.regex(listed, /^host1:.*B +another volume$/m);
+  t.regex(listed, /^host1:.*B +this volume$/m);
+  for (const [path, error] of [
+    [`${archive}x`, /is not a file/],
+    ['host1:/dev/zero', /is not a file/],
+    [`host1:${import.meta.filename}`, /is not a tar archive/],
+  ] as const)
+    t.regex((await lab.tryTsctl(['volume', 'restore', 'db', path])).stderr, error);
+  await tsctl(`volume restore db ${archive}`);
+  t.is(readFileSync(second.path, 'utf8'), 'precious');
 });
 
 test('a task waits for a missing folder, and a move that fails or is cancelled leaves it running', async (t) => {
@@ -186,8 +232,12 @@ test('the node with the data writes backups into an S3-compatible store, and res
   writeFileSync(rows, 'one');
   await poll('a scheduled backup', () =>
     Promise.resolve(
-      [...store.objects.keys()].some((key) => /^auto\/db-\d{8}T\d{6}Z\.tar$/.test(key)),
+      [...store.objects.keys()].some((key) => /^auto\/db-\d{8}T\d{6}Z-\w{12}\.tar$/.test(key)),
     ),
+  );
+  t.regex(
+    await tsctl('volume', 'backups', 'db'),
+    /^s3:..backups.auto.db-\S+ .* \d\S*B +this volume$/m,
   );
   // Uses the credentials from the schedule.
   t.regex(

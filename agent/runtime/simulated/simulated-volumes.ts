@@ -1,4 +1,5 @@
-import { CopyPhase, HeldCopy, VolumeReport, VolumeSendMode } from '#proto';
+import { ClusterError } from '#lib';
+import { CopyPhase, HeldCopy, VolumeReport, VolumeSendMode, backupName } from '#proto';
 import type {
   TaskVolume,
   WorkReceiveVolume,
@@ -6,6 +7,7 @@ import type {
   WorkSendVolume,
   WorkStoreBackup,
 } from '#proto';
+import type { ListedFile } from '../../object-store/object-store.ts';
 import type { ClusterVolumes } from '../../volumes/cluster-volumes.ts';
 import {
   closed,
@@ -156,10 +158,23 @@ export class SimulatedVolumes implements ClusterVolumes {
   }
 
   async storeBackup(
-    { directory, volumeName, atMs }: WorkStoreBackup,
+    { directory, volumeName, atMs, owner }: WorkStoreBackup,
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<void> {
-    this.backups.set(`${directory}/${volumeName}-${atMs}`, await textOf(chunks));
+    this.backups.set(`${directory}/${backupName(volumeName, atMs, owner)}`, await textOf(chunks));
+  }
+
+  listBackups(folder: string, prefix: string): Promise<readonly ListedFile[]> {
+    const files = [...this.backups]
+      .filter(([path]) => path.startsWith(`${folder}/${prefix}`))
+      .map(([path, data]) => ({ name: path.slice(folder.length + 1), sizeBytes: data.length }));
+    return Promise.resolve(files);
+  }
+
+  async *readBackup(path: string): AsyncGenerator<Uint8Array> {
+    const data = await Promise.resolve(this.backups.get(path));
+    if (data === undefined) throw new ClusterError('NOT_FOUND', `${path} is not a file`);
+    yield Buffer.from(data);
   }
 
   #change(volumeId: string, next: (state: VolumeState | undefined) => VolumeState): void {

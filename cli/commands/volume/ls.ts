@@ -83,6 +83,11 @@ export const command: CommandModule = {
         const isMarked = !isForScript && missingFolder(volume, nodes) !== '';
         return `${placeOf(volume, hostnames)}${isMarked ? ' (data missing)' : ''}`;
       };
+      const lastBackup = (volume: Volume): string => {
+        const isMarked =
+          !isForScript && volume.nodeId !== '' && volume.spec?.backup?.nodeId === volume.nodeId;
+        return `${lastBackupOf(volume, nowMs)}${isMarked ? ' (on the same node)' : ''}`;
+      };
       printList(cli, options, {
         headers: [
           'DRIVER',
@@ -105,7 +110,7 @@ export const command: CommandModule = {
           ...(one.scope === 'local'
             ? [hostsOf(one).join(','), '']
             : [place(one.volume), ago(nowMs, one.volume.meta?.createdAtMs ?? 0)]),
-          ...(hasBackups ? [lastBackupOf(one.volume, nowMs)] : []),
+          ...(hasBackups ? [lastBackup(one.volume)] : []),
           ...(hasLocal ? [one.scope] : []),
         ],
         id: name,

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { parseNodePath } from '#spec/validation';
 import { ControlService, RestoreVolumeHeader, RestoreVolumeRequest } from '#proto';
 import type { CommandModule } from '../../command.ts';
 import { readArchive } from '../../files/volume-file-io.ts';
@@ -20,7 +22,7 @@ export const command: CommandModule = {
       .argument('<VOLUME>', 'name or ID of the volume')
       .argument(
         '<FILE>',
-        "tar archive (plain or compressed with gzip), '-' for standard input, or s3://BUCKET/NAME.tar",
+        "tar archive (plain or compressed with gzip), '-' for standard input, NODE:/PATH, or s3://BUCKET/NAME.tar",
       )
       .option(
         '--secret <secret>',
@@ -30,12 +32,16 @@ export const command: CommandModule = {
     addExamples(command, [
       'tsctl volume restore db db.tar',
       'tsctl volume restore --node host2 db /srv/backups/db.tar.gz',
+      'tsctl volume restore db "$(tsctl volume backups -q db | tail -n 1)"',
+      'tsctl volume restore db host1:/srv/backups/db.tar',
       'tsctl volume restore db s3://backups/shop/db-20260131T030000Z.tar',
     ]);
     command.action(async (ref: string, path: string, options: Options) => {
       const connection = await cli.connect();
       const { node = '', secret = '' } = options;
-      const url = isStoreUrl(path) ? path : '';
+      // A local file may have such a name too, as all have on Windows.
+      const isOnNode = parseNodePath(path) !== undefined && !existsSync(path);
+      const url = isOnNode || isStoreUrl(path) ? path : '';
       const header = RestoreVolumeHeader.create({ ref, nodeRef: node, url, secret });
       const answers = connection.exchange(
         ControlService.restoreVolume,

@@ -1,4 +1,6 @@
 import { ControlService, VolumeSpec } from '#proto';
+import { warner } from '../../cli.ts';
+import { backupWarnings } from '../../volume/volumes.ts';
 import type { CommandModule } from '../../command.ts';
 import { parseLabel } from '#spec/scalars/key-value';
 import { addExamples, collect, flagOf } from '../../flags/shared-flags.ts';
@@ -43,7 +45,7 @@ export const command: CommandModule = {
       const labels = Object.entries({ ...spec.labels, ...Object.fromEntries(added) }).filter(
         ([key]) => options.labelRm?.includes(key) !== true,
       );
-      await connection.call(ControlService.updateVolume, {
+      const updated = await connection.call(ControlService.updateVolume, {
         ref,
         version: volume?.meta?.version ?? 0,
         spec: {
@@ -53,6 +55,7 @@ export const command: CommandModule = {
           backup: backupPolicy(options, spec.backup, flagOf),
         },
       });
+      (await backupWarnings(connection, updated.volume)).forEach(warner(cli));
       cli.terminal.out(`${ref}\n`);
     });
   },

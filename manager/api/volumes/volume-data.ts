@@ -21,6 +21,7 @@ import {
   objectStoreOf,
   restoredVolume,
 } from '../../volumes/index.ts';
+import { placeOnNode } from '../../volumes/backup-places.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findVolume } from '../../objects/refs.ts';
@@ -66,12 +67,14 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       const found = findVolume(tx, header.ref);
       return { volume: found, node: restoreTarget(tx, found, header.nodeRef) };
     });
+    const file = store.view((tx) => placeOnNode(tx, header.url));
+    if (file !== undefined) options.confinement?.requireNodeFiles(volume);
     options.confinement?.requireRestore(
       volume,
-      header.url === '' ? undefined : secretFor(volume, header),
+      header.url === '' || file !== undefined ? undefined : secretFor(volume, header),
       header.nodeRef === '' ? '' : node.id,
     );
-    await untilConnected(work, clock, [node]);
+    await untilConnected(work, clock, [node, file?.node ?? node]);
     const nodes = store.view((tx) => [...tx.list('node')]);
     const { epoch } = restoredVolume(volume, node, nodes, clock.now());
     const keepsData = !isRestoredInPlace(volume, node);
@@ -83,6 +86,8 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       mode: VolumeSendMode.ARCHIVE,
     });
     if (header.url === '') await transfers.receive(node.id, request, signal, () => chunks);
+    else if (file !== undefined)
+      await transfers.restore(file.node.id, file.path, node.id, request, signal);
     else {
       requireObjectStores(node);
       const place = parseStoreUrl(header.url);

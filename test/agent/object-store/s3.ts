@@ -219,6 +219,27 @@ test('older backups of the same volume are deleted, and nothing else', async (t)
   t.is(store.objects.size, 6);
 });
 
+test('the backups of another volume with the same name are listed, but never deleted', async (t) => {
+  const store = await aStore(t);
+  const day = (number: number, end: string): string => `db-2026010${number}T030000Z${end}.tar`;
+  const others = [day(1, ''), day(2, '-old'), day(4, '-old'), day(9, '-old')];
+  for (const name of [...others, day(3, '-new'), day(5, '-new')])
+    store.objects.set(`shop/${name}`, Buffer.from('rows'));
+  await open(store, `shop/${day(5, '-new')}`).prune(1, signal);
+  t.deepEqual(
+    await open(store, 'shop/').list('db-', signal),
+    [...others, day(5, '-new')].toSorted().map((name) => ({ name, sizeBytes: 4 })),
+  );
+});
+
+test('a backup is kept although the clock was set back before it', async (t) => {
+  const store = await aStore(t);
+  const [written, later] = ['db-20260101T030000Z-own.tar', 'db-20260102T030000Z-own.tar'];
+  for (const key of [written, later]) store.objects.set(key, Buffer.from(key));
+  await open(store, written).prune(1, signal);
+  t.deepEqual([...store.objects.keys()], [written]);
+});
+
 test('backups from before a loss are neither counted nor deleted', async (t) => {
   const store = await aStore(t);
   const days = [1, 2, 3, 4].map((day) => `db-2026010${day}T030000Z.tar`);

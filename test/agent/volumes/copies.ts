@@ -334,6 +334,7 @@ test('an interrupted backup leaves no partial file', async (t) => {
     atMs: Date.UTC(2026, 0, 2),
     keep: 2,
     replacedAtMs: 0,
+    owner: '',
   };
   async function* chunks(isCut: boolean): AsyncGenerator<Uint8Array> {
     yield Buffer.from('rows');

@@ -105,6 +105,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   adoptVolume: { ref: 'data', nodeRef: 'n1' },
   backupVolume: undefined,
   restoreVolume: undefined,
+  listVolumeBackups: undefined,
   createService: { spec },
   getService: { ref: 'web' },
   listServices: {},

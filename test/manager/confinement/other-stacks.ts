@@ -198,6 +198,10 @@ test("backups cannot use another stack's secret, but a shared one", async (t) =>
     ['backupVolume', { ref: 'a_data', url, secret: 'b_key' }, needsHost, reachesNode],
     ['restoreVolume', { part: { kind: 'header', header } }, needsHost, reachesNode],
   ] as const;
+  const ofNode = { part: { kind: 'header', header: { ...header, url: 'm1:/b.tar' } } } as const;
+  t.regex(await world.ask(world.ann, 'restoreVolume', ofNode), needsHost);
+  const listing = { ref: 'a_data', from: 'm1:/srv' };
+  t.regex(await world.ask(world.ann, 'listVolumeBackups', listing), needsHost);
   for (const [method, request, refused] of calls)
     t.regex(await world.ask(world.ann, method, request), refused, method);
   await relabel(world, 'secret' as 'network', 'b_key', sharedWith('a'));

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
 import {
+  Cluster,
   Node,
   NodeDescription,
   Volume,
@@ -51,7 +52,10 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   const last = (): VolumeBackup | undefined =>
     store.view((tx) => tx.get('volume', 'v1')?.lastBackup);
   await clock.resolve(
-    store.update((tx) => tx.create('volume', volume)),
+    store.update((tx) => {
+      tx.create('cluster', Cluster.create({ id: 'c1' }));
+      tx.create('volume', volume);
+    }),
     1_000,
   );
   const first = lead();
@@ -86,16 +90,17 @@ test('a volume records when its lost data was replaced', (t) => {
 });
 
 for (const [storeVersion, keep] of [
-  [2, 2 ** 31],
-  [3, 2],
+  [5, 2 ** 31],
+  [6, 2],
 ] as const)
-  test(`after a loss, an agent of version ${storeVersion} keeps ${keep} backups`, async (t) => {
+  test(`an agent of version ${storeVersion} keeps ${keep} backups`, async (t) => {
     const clock = new VirtualClock();
     const { store } = makeTestStore({ clock });
     const asked: Volume[] = [];
     const transfers = { backup: (one: Volume) => Promise.resolve(asked.push(one)) };
     const description = NodeDescription.create({ storeVersion });
     const stored = store.update((tx) => {
+      tx.create('cluster', Cluster.create({ id: 'c1' }));
       tx.create('node', Node.create({ id: 'n2', description }));
       tx.create('volume', { ...volume, replacedAtMs: 5 });
     });

@@ -1,0 +1,35 @@
+/** The names of volume backups: VOLUME-TIME-OWNER.tar for a scheduled one, and VOLUME-TIME.tar for any other. */
+import type { Ms } from '#lib';
+
+export interface BackupName {
+  /** Everything before the time: the folder if the name has one, the volume's name and a hyphen. */
+  readonly prefix: string;
+  /** In whole seconds. */
+  readonly atMs: Ms;
+  readonly owner: string;
+}
+
+/**
+ * Names are reused, so retention goes by this. A cluster that is restored from a backup has the volume's ID too, and may
+ * run beside the original.
+ */
+export const backupOwner = (clusterId: string, volumeId: string): string =>
+  `${volumeId.slice(0, 8)}${clusterId.slice(-4)}`;
+
+export function backupName(volumeName: string, atMs: Ms, owner = ''): string {
+  const time = Temporal.Instant.fromEpochMilliseconds(Math.floor(atMs))
+    .toString()
+    .replaceAll(/[-:]|\.\d+/g, '');
+  return `${volumeName}-${time}${owner === '' ? '' : `-${owner}`}.tar`;
+}
+
+/** Undefined for any other name. */
+export function parseBackupName(name: string): BackupName | undefined {
+  const match = /^(.*-)(\d{8}T\d{6}Z)(?:-([\da-z]+))?\.tar(?:\.gz)?$/s.exec(name);
+  const [, prefix = '', time = '', owner = ''] = match ?? [];
+  try {
+    return { prefix, atMs: Temporal.Instant.from(time).epochMilliseconds, owner };
+  } catch {
+    return undefined;
+  }
+}
