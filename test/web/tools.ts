@@ -245,7 +245,7 @@ test('changes hide the values of variables, and a variable that becomes empty st
 });
 
 test('a volume shows a lost node, and a backup that fails or is overdue', (t) => {
-  const backup = VolumeBackupPolicy.create({ periodMs: 100 });
+  const backup = VolumeBackupPolicy.create({ nodeId: 'other', periodMs: 100 });
   const volume = (last: Partial<VolumeBackup>): Volume =>
     Volume.create({
       nodeId: 'n',
@@ -254,6 +254,8 @@ test('a volume shows a lost node, and a backup that fails or is overdue', (t) =>
     });
   t.is(backupState(volume({ atMs: 850 }), 1_000).text, 'Backed up');
   t.is(backupState(volume({ atMs: 700 }), 1_000).text, 'Overdue');
+  const beside = { ...volume({ atMs: 850 }), nodeId: backup.nodeId };
+  t.is(backupState(beside, 1_000).text, 'On the same node');
   t.like(backupState(volume({ atMs: 990, error: 'full' }), 1_000), { tone: 'bad', note: 'full' });
   const down = Node.create({ id: 'n', status: NodeStatus.create({ state: NodeState.DOWN }) });
   t.is(volumeState(volume({}), down).text, 'Node down');

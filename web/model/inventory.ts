@@ -27,12 +27,14 @@ export function volumeState(volume: Volume, node: Node | undefined): Noted {
 }
 
 /** A backup is overdue once a whole further period has passed. */
-export function backupState({ spec, lastBackup, meta }: Volume, nowMs: number): Noted {
+export function backupState({ spec, lastBackup, meta, nodeId }: Volume, nowMs: number): Noted {
   const { atMs = 0, error = '' } = lastBackup ?? {};
   if (spec?.backup === undefined) return noted('idle', 'No schedule');
   if (error !== '') return noted('bad', 'Failing', error);
   if (nowMs - (atMs || (meta?.updatedAtMs ?? nowMs)) > 2 * spec.backup.periodMs)
     return noted('warn', 'Overdue');
+  if (nodeId !== '' && spec.backup.nodeId === nodeId)
+    return noted('warn', 'On the same node', 'lost together with the data');
   return atMs === 0 ? noted('busy', 'None yet') : noted('ok', 'Backed up');
 }
 
