@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { openerOf } from '#cli/dashboard/browser-io';
+import { openerOf, snapFolder } from '#cli/dashboard/browser-io';
 import { ClusterError } from '#lib';
 import { ControlService, WhoAmIResponse } from '#proto';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
@@ -52,4 +52,16 @@ test('what the page could not work with fails in the terminal, before there is a
     t.deepEqual([code, out], [exitCode, '']);
     t.regex(err, message);
   }
+});
+
+test('a browser that is a snap gets the link in its own folder', (t) => {
+  const home = mkdtempSync(join(tmpdir(), 'tessera-home-'));
+  t.teardown(() => rmSync(home, { recursive: true }));
+  writeFileSync(join(home, 'xdg-settings'), '#!/bin/sh\necho firefox_firefox.desktop\n', {
+    mode: 0o755,
+  });
+  t.is(snapFolder({ PATH: home }, home), undefined);
+  mkdirSync(join(home, 'snap/firefox/common'), { recursive: true });
+  t.is(snapFolder({ PATH: home }, home), join(home, 'snap/firefox/common/tessera'));
+  t.is(snapFolder({ PATH: home, BROWSER: '/usr/bin/lynx' }, home), undefined);
 });
