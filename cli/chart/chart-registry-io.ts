@@ -62,7 +62,9 @@ export async function pullChart(
   const at = parseReference(reference);
   const registry = new RegistryConnection(at.host, access);
   const wanted = constraint || at.version;
-  const tag = isExact(wanted) ? tagOf(wanted) : await findTag(registry, at, wanted);
+  const isByDigest = wanted === '' && at.digest !== '';
+  const tag = isByDigest ? at.digest : await findTag(registry, at, wanted);
+  const name = `${nameOf(at)}${isByDigest ? '@' : ':'}${tag}`;
   const accept = { accept: manifestType };
   const response = await registry.send(`${at.path}/manifests/${tag}`, { headers: accept });
   if (response.status === 404)
@@ -71,27 +73,62 @@ export async function pullChart(
       `${nameOf(at)} has no version ${wanted || tag}${response.explanation}`,
     );
   if (response.status !== 200) throw unexpected(at, response);
+  const digest = digestOf(response.body);
+  if (at.digest !== '' && digest !== at.digest)
+    throw new ClusterError(
+      'IMAGE_INVALID',
+      `${name} has the digest ${digest}, not the one in the reference`,
+    );
   const { layers } = parsed(at, manifestSchema, response);
   const layer = layers.find(({ mediaType }) => mediaType === contentType);
   if (layer === undefined)
-    throw new ClusterError('IMAGE_INVALID', `${nameOf(at)}:${tag} is not a chart`);
+    throw new ClusterError('IMAGE_INVALID', `${name} is not a chart`);
   const blob = await registry.send(`${at.path}/blobs/${layer.digest}`, { bytesMax: chartBytesMax });
   if (blob.status !== 200) throw unexpected(at, blob);
   if (digestOf(blob.body) !== layer.digest)
-    throw new ClusterError('IMAGE_INVALID', `${nameOf(at)}:${tag} does not match its digest`);
-  return { archive: blob.body, name: `${nameOf(at)}:${tag}`, digest: digestOf(response.body) };
+    throw new ClusterError('IMAGE_INVALID', `${name} does not match its digest`);
+  return { archive: blob.body, name, digest };
 }
 
-const tagsMax = 10_000;
+/** Amazon ECR refuses larger pages. Others, such as Quay, send smaller ones whatever is asked. */
+const tagsPerPage = 1_000;
+const tagsMax = 100_000;
+const pagesMax = 1_000;
+
+/** The address of the next page, from the header Link (RFC 8288). */
+function nextPageOf({ headers, url }: RegistryResponse): URL | null {
+  const links = [...String(headers['link'] ?? '').matchAll(/<([^<>]*)>([^<]*)/g)];
+  const next = links.find(([, , parameters = '']) => /;\s*rel="?next\b/i.test(parameters));
+  return next === undefined ? null : URL.parse(next[1] ?? '', url.href);
+}
+
+/** All of them or an error, since the newest version of a part would be an old one. */
+async function listTags(
+  registry: RegistryConnection,
+  at: ChartReference,
+): Promise<readonly string[]> {
+  let tags: readonly string[] = [];
+  let response = await registry.send(`${at.path}/tags/list?n=${tagsPerPage}`);
+  for (let page = 1; page <= pagesMax && tags.length < tagsMax; page++) {
+    if (response.status !== 200) throw unexpected(at, response);
+    tags = tags.concat(parsed(at, tagsSchema, response).tags ?? []);
+    const next = nextPageOf(response);
+    if (next === null) return tags;
+    response = await registry.sendTo(next, {});
+  }
+  throw new ClusterError(
+    'LIMIT_EXCEEDED',
+    `${nameOf(at)} has too many tags to search: give an exact version with --version`,
+  );
+}
 
 async function findTag(
   registry: RegistryConnection,
   at: ChartReference,
   constraint: string,
 ): Promise<string> {
-  const response = await registry.send(`${at.path}/tags/list?n=${tagsMax}`);
-  if (response.status !== 200) throw unexpected(at, response);
-  const tags = parsed(at, tagsSchema, response).tags ?? [];
+  if (isExact(constraint)) return tagOf(constraint);
+  const tags = await listTags(registry, at);
   const found = newestTag(tags, constraint);
   if (found !== undefined) return found;
   const known = tags.slice(-10).join(', ') || 'none';

@@ -1,10 +1,10 @@
 /** Downloads charts from classic repositories, which are web servers with an `index.yaml`. */
-import { join } from 'node:path';
 import * as v from 'valibot';
 import { ClusterError, UsageError, hasCode } from '#lib';
 import { readTextFile } from '#lib/text-file-io';
 import { readChartYaml } from '#spec/chart/chart';
 import { findInIndex } from '#spec/chart/repository-index';
+import { helmRepositoriesFile } from '../platform.ts';
 import { chartBytesMax } from './chart-folder-io.ts';
 import { digestOf, pullChart } from './chart-registry-io.ts';
 import type { PulledChart } from './chart-registry-io.ts';
@@ -25,20 +25,11 @@ const knownSchema = v.object({
 
 type KnownRepository = v.InferOutput<typeof knownSchema>['repositories'][number];
 
-function helmFile(env: RegistryAccess['env']): string {
-  const home = join(
-    env['HOME'] ?? '/',
-    process.platform === 'darwin' ? 'Library/Preferences' : '.config',
-  );
-  const folder = env['HELM_CONFIG_HOME'] || join(env['XDG_CONFIG_HOME'] || home, 'helm');
-  return env['HELM_REPOSITORY_CONFIG'] || join(folder, 'repositories.yaml');
-}
-
 /** Those that `helm repo add` has recorded. */
 export async function knownRepositories(
   env: RegistryAccess['env'],
 ): Promise<readonly KnownRepository[]> {
-  const path = helmFile(env);
+  const path = helmRepositoriesFile(process.platform, env);
   try {
     return v.parse(knownSchema, readChartYaml(path, await readTextFile(path))).repositories;
   } catch (error) {
@@ -144,6 +135,12 @@ export async function pullFromRepository(
   const found = digestOf(archive);
   if (digest === '') warn(`${title} has no digest in the index, so its archive is not verified`);
   else if (found !== `sha256:${digest.replace(/^sha256:/, '').toLowerCase()}`)
-    throw new ClusterError('IMAGE_INVALID', `${title} does not match its digest in the index`);
+    // Helm does not compare them, so wrong digests stay published.
+    throw new ClusterError(
+      'IMAGE_INVALID',
+      `${title} does not match its digest in the index: if you trust the archive, use ${
+        url.protocol === 'oci:' ? address : shown(url)
+      } as the chart, or for a dependency pull that into charts/`,
+    );
   return { archive, name: title, digest: found };
 }

@@ -6,6 +6,7 @@ import { getCACertificates } from 'node:tls';
 import { ClusterError, hasCode, messageOf } from '#lib';
 import { http, https } from '#lib/http-io';
 import { explanationOf } from '#archive/images-io';
+import { defaultRegistry } from '#proto';
 import type { RegistryAuth } from '#proto';
 import { dockerLogin } from '../image/registry-auth.ts';
 
@@ -67,6 +68,10 @@ function caCertificatesOf(host: string): readonly string[] {
 const isLoopback = ({ hostname }: URL): boolean =>
   /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(hostname);
 
+/** Docker Hub has its API at this host, while `docker login` stores the login for `docker.io`. */
+const hubHost = 'registry-1.docker.io';
+const hubNames: ReadonlySet<string> = new Set([defaultRegistry, 'index.docker.io', hubHost]);
+
 export class RegistryConnection {
   readonly #access: RegistryAccess;
   readonly #host: string;
@@ -79,7 +84,7 @@ export class RegistryConnection {
 
   constructor(host: string, access: RegistryAccess) {
     this.#access = access;
-    this.#host = host;
+    this.#host = hubNames.has(host) ? hubHost : host;
     this.#own = access.ca === undefined ? caCertificatesOf(host) : [access.ca];
     if (access.isPlainHttp === true) this.#scheme = 'http:';
   }
@@ -209,12 +214,14 @@ export class RegistryConnection {
   }
 
   #credentials(): Pick<RegistryAuth, 'username' | 'password' | 'identityToken'> | undefined {
-    try {
-      return dockerLogin(this.#host, this.#access.env);
-    } catch (error) {
-      if (hasCode(error, 'NOT_FOUND') || hasCode(error, 'FAILED_PRECONDITION')) return undefined;
-      throw error;
+    for (const name of this.#host === hubHost ? [hubHost, defaultRegistry] : [this.#host]) {
+      try {
+        return dockerLogin(name, this.#access.env);
+      } catch (error) {
+        if (!hasCode(error, 'NOT_FOUND') && !hasCode(error, 'FAILED_PRECONDITION')) throw error;
+      }
     }
+    return undefined;
   }
 
   /** Returns the token server's explanation if it gave no token. */

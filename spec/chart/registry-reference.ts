@@ -1,4 +1,4 @@
-/** References to charts in registries: `oci://HOST[:PORT]/PATH/NAME[:VERSION]`. */
+/** References to charts in registries: `oci://HOST[:PORT]/PATH/NAME[:VERSION][@sha256:DIGEST]`. */
 import { rcompare, valid } from 'semver';
 import { ClusterError, hasCode } from '#lib';
 import { matchesVersion } from './chart-functions-io.ts';
@@ -8,24 +8,26 @@ export interface ChartReference {
   /** Includes the chart name. */
   readonly path: string;
   readonly version: string;
+  /** Of the manifest; empty if the reference pins none. */
+  readonly digest: string;
 }
 
 /** The path components that registries accept. */
 const part = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
 const pattern = new RegExp(
-  `^oci://((?:[\\w.-]+|\\[[\\da-fA-F:]+\\])(?::\\d+)?)/(${part}(?:/${part})*)(?::([\\w][\\w.+-]{0,127}))?$`,
+  `^oci://((?:[\\w.-]+|\\[[\\da-fA-F:]+\\])(?::\\d+)?)/(${part}(?:/${part})*)(?::([\\w][\\w.+-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$`,
 );
-const lengthMax = 300;
+const lengthMax = 400;
 
 export function parseReference(text: string): ChartReference {
-  const [, host = '', path = '', version = ''] =
+  const [, host = '', path = '', version = '', digest = ''] =
     (text.length <= lengthMax ? pattern.exec(text) : null) ?? [];
   if (host === '')
     throw new ClusterError(
       'INVALID_ARGUMENT',
-      `${text}: use oci://HOST[:PORT]/PATH/NAME, in lower case`,
+      `${text}: use oci://HOST[:PORT]/PATH/NAME[:VERSION][@sha256:DIGEST], in lower case`,
     );
-  return { host, path, version };
+  return { host, path, version, digest };
 }
 
 /** Tags cannot contain a plus sign. */

@@ -103,7 +103,10 @@ test('a chart is pulled if it matches its digest, also as a dependency', async (
   );
   const { url } = await serve(t, { '/stable/index.yaml': index, '/stable/web.tgz': archive });
   const pull = ['pull', 'web', '--repo', `${url}/stable`, '-d', top];
-  t.regex((await run(top, ...pull, '--version', '0.9.0')).err, /does not match its digest/);
+  t.regex(
+    (await run(top, ...pull, '--version', '0.9.0')).err,
+    new RegExp(`does not match its digest.* use ${url}/stable/web.tgz as the chart`),
+  );
   t.deepEqual(readdirSync(top), ['web']);
   t.like(await run(top, ...pull), {
     code: 0,

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { isPlainName } from '#archive/tar/root-folder-io';
 import { parseSide } from '#cli/exec/copy-argument';
 import { splitAtTop } from '#cli/exec/local-files-io';
-import { configFolder, withHome } from '#cli/platform';
+import { configFolder, helmRepositoriesFile, withHome } from '#cli/platform';
 import { addByteMethods, clientEngines, isSupportedNode } from '#packaging/older-node';
 import { absolutePath, projectPath } from '#spec/compose/load/local-paths';
 import semver from 'semver';
@@ -86,4 +86,11 @@ test('the methods for older Node.js versions behave like the built-in ones', (t)
     numRuns: 2_000,
   }))
     t.deepEqual(results(own, ...input), results(Uint8Array, ...input), JSON.stringify(input));
+});
+
+test("Helm's repositories are looked for where Helm keeps them on each system", (t) => {
+  const env = { HOME: '/home/al', APPDATA: 'C:\\Roaming' };
+  t.is(helmRepositoriesFile('win32', env), 'C:\\Roaming\\helm\\repositories.yaml');
+  t.is(helmRepositoriesFile('darwin', env), '/home/al/Library/Preferences/helm/repositories.yaml');
+  t.is(helmRepositoriesFile('linux', env), '/home/al/.config/helm/repositories.yaml');
 });
