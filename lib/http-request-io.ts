@@ -37,6 +37,7 @@ export async function sendHttp(request: HttpRequest): Promise<HttpAnswer> {
   const { http, https } = await import('./http-io.ts');
   const url = new URL(request.url);
   const isTls = url.protocol === 'https:';
+  if (isTls) await (await import('./trust-io.ts')).hostTrust.readHost();
   const tls = {
     ...(!isLoopback(url) && { proxyEnv: process.env }),
     ...(caPem !== '' && { ca: caPem }),

@@ -13,8 +13,8 @@ import { readTextFile } from '#lib/text-file-io';
 import * as v from 'valibot';
 import { parse } from 'yaml';
 import { isRegistryHost } from '#archive/images-io';
-import { certificatesOf } from './trust-io.ts';
-import type { TrustStore } from './trust-io.ts';
+import { certificatesOf } from '#lib/trust-io';
+import type { TrustStore } from '#lib/trust-io';
 
 export interface RegistryConfig {
   /** Searched in this order; their contents are combined. */

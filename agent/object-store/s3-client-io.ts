@@ -4,10 +4,10 @@ import { ClusterError, messageOf, untilSuccess } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';
 import type { ObjectStore } from '#proto';
 import { rejectedCertificate } from '../images/certificate-errors.ts';
+import { hostTrust } from '#lib/trust-io';
 import { HttpClient } from '../images/http-io.ts';
 import type { HttpResponse } from '../images/http-io.ts';
 import type { ProxySettings } from '../images/proxy.ts';
-import { TrustStore } from '../images/trust-io.ts';
 import { WaitBudget } from './wait-budget-io.ts';
 import { encodedPath, queryText, signedHeaders } from './signature-io.ts';
 
@@ -124,8 +124,6 @@ export class S3Error extends ClusterError {
   }
 }
 
-const trustStore = new TrustStore();
-
 export class S3Client {
   readonly #store: ObjectStore;
   readonly #options: S3Options;
@@ -179,7 +177,7 @@ export class S3Client {
     const signed = signedHeaders(unsigned, this.#store, this.#options.clock.now());
     const whole = new URL(url);
     whole.search = queryText(query);
-    const trust = await trustStore.context([]);
+    const trust = await hostTrust.context([]);
     const given = { url: whole, headers: signed, trust, isVerified: true, signal };
     const response = await this.#http.send(given, method, body);
     if (response.status < 300) return response;

@@ -81,8 +81,7 @@ export async function pullChart(
     );
   const { layers } = parsed(at, manifestSchema, response);
   const layer = layers.find(({ mediaType }) => mediaType === contentType);
-  if (layer === undefined)
-    throw new ClusterError('IMAGE_INVALID', `${name} is not a chart`);
+  if (layer === undefined) throw new ClusterError('IMAGE_INVALID', `${name} is not a chart`);
   const blob = await registry.send(`${at.path}/blobs/${layer.digest}`, { bytesMax: chartBytesMax });
   if (blob.status !== 200) throw unexpected(at, blob);
   if (digestOf(blob.body) !== layer.digest)

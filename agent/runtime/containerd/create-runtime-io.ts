@@ -8,7 +8,7 @@ import type { ProxySettings } from '../../images/proxy.ts';
 import { RegistryAccess } from '../../images/registry-access-io.ts';
 import { RegistryFetcher } from '../../images/registry-fetcher-io.ts';
 import { BlobPeers, Downloads, imageSharing } from '../../images/sharing/index.ts';
-import { TrustStore } from '../../images/trust-io.ts';
+import { hostTrust } from '#lib/trust-io';
 import { ContainerdConnection } from './connection-io.ts';
 import { ContainerdRuntime } from './containerd-runtime-io.ts';
 import { hostPlatform } from './host-info-io.ts';
@@ -66,7 +66,7 @@ export async function createContainerdRuntime(
     log,
   });
   const registries = new RegistryAccess({
-    config: { folders, trust: new TrustStore() },
+    config: { folders, trust: hostTrust },
     proxy: options.proxy ?? noProxy,
     clock,
     log,

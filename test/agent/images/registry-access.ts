@@ -10,7 +10,7 @@ import { noProxy } from '#agent/images/proxy';
 import type { ProxySettings } from '#agent/images/proxy';
 import { parseReference } from '#archive/images-io';
 import { RegistryAccess } from '#agent/images/registry-access-io';
-import { TrustStore } from '#agent/images/trust-io';
+import { TrustStore } from '#lib/trust-io';
 import { makeCertificate } from '#test/_support/certificates';
 import { refusal } from '#test/_support/control';
 import { poll } from '#test/_support/poll';

@@ -14,7 +14,7 @@ import { noProxy } from '#agent/images/proxy';
 import { RegistryAccess } from '#agent/images/registry-access-io';
 import { RegistryFetcher } from '#agent/images/registry-fetcher-io';
 import { BlobPeers, Downloads } from '#agent/images/sharing/index';
-import { TrustStore } from '#agent/images/trust-io';
+import { TrustStore } from '#lib/trust-io';
 import { MemoryBlobs, TinyRegistry } from '#test/_support/tiny-registry';
 import type { TinyRegistryOptions } from '#test/_support/tiny-registry';
 import { blobOf, buildImage, descriptorOf } from '../../../scripts/image-archive.ts';

@@ -11,7 +11,7 @@ import { parseReference } from '#archive/images-io';
 import { RegistryAccess } from '#agent/images/registry-access-io';
 import { RegistryFetcher } from '#agent/images/registry-fetcher-io';
 import { BlobPeers, Downloads } from '#agent/images/sharing/index';
-import { TrustStore } from '#agent/images/trust-io';
+import { TrustStore } from '#lib/trust-io';
 import { BlobSources } from '#manager/images/blob-sources';
 import { MemoryBlobs, TinyRegistry } from '#test/_support/tiny-registry';
 import type { TinyRegistryOptions } from '#test/_support/tiny-registry';

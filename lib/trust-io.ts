@@ -7,7 +7,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates, setDefaultCACertificates } from 'node:tls';
 import type { SecureContext } from 'node:tls';
-import { ClusterError, messageOf } from '#lib';
+import { ClusterError, messageOf } from './errors.ts';
 
 /** Where distributions store trusted authorities: the first existing file is used, and all folders. */
 export interface HostStore {
@@ -65,7 +65,7 @@ export class TrustStore {
 
   /** Trusts the host's authorities and `own` (PEM). */
   async context(own: readonly string[]): Promise<SecureContext> {
-    await this.#readHost();
+    await this.readHost();
     const key = createHash('sha256').update(own.join('\n')).digest('hex');
     const known = this.#contexts.get(key);
     if (known !== undefined) return known;
@@ -78,7 +78,8 @@ export class TrustStore {
     return context;
   }
 
-  async #readHost(): Promise<void> {
+  /** Makes the host's authorities the default of connections that name none. */
+  async readHost(): Promise<void> {
     const { files, folders } = this.#store;
     const found = await Promise.all([...files, ...folders].map(fingerprintOf));
     const version = found.join();
@@ -96,11 +97,14 @@ export class TrustStore {
       for (const pem of await certificatesIn(path)) known.set(withoutSpace(pem), pem);
     this.#host = [...known.values()];
     this.#contexts.clear();
-    // For a TLS proxy, Node uses its default CAs, not the request's context.
+    // Node also uses them for a TLS proxy, whatever the request's context is.
     setDefaultCACertificates(this.#host);
     this.#version = version;
   }
 }
+
+/** The one of this process. Node alone trusts only its built-in list. */
+export const hostTrust = new TrustStore();
 
 /** A fingerprint that changes with the file or folder; empty if it does not exist. */
 async function fingerprintOf(path: string): Promise<string> {
@@ -110,7 +114,7 @@ async function fingerprintOf(path: string): Promise<string> {
 
 const withoutSpace = (pem: string): string => pem.replaceAll(/\s/g, '');
 
-/** An unreadable host file is ignored, so that it does not block access to all registries. */
+/** An unreadable host file is ignored, so that it does not block all connections. */
 async function certificatesIn(path: string): Promise<readonly string[]> {
   try {
     if ((await stat(path)).size > fileBytesMax) return [];
