@@ -6,8 +6,10 @@ import { setImmediate } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { ClusterError } from '#lib';
 import { sendHttp } from '#lib/http-request-io';
+import { hostTrust } from '#lib/trust-io';
 import type { LogDrain } from '#proto';
-import { jsonLine, syslogMessage } from './drain-formats.ts';
+import { jsonLine, lokiPush, syslogMessages } from './drain-formats.ts';
+import type { ShippedLine } from './drain-formats.ts';
 import type { SendToDrain } from './drain-port.ts';
 
 const deadlineMs = 10_000;
@@ -31,11 +33,14 @@ export const sendToDrain: SendToDrain = async (drain, lines, stopping) => {
   const signal = AbortSignal.any([stopping, deadline]);
   try {
     const url = new URL(drain.url);
-    if (url.protocol === 'http:' || url.protocol === 'https:')
-      await post(drain, lines.map(jsonLine), signal);
+    if (url.protocol === 'http:' || url.protocol === 'https:') await post(drain, lines, signal);
     else if (url.protocol === 'syslog+udp:')
-      await sendDatagrams(url, lines.map(syslogMessage), signal);
-    else await sendFrames(url, drain.caPem, lines.map(syslogMessage), signal);
+      await sendDatagrams(
+        url,
+        lines.map((line) => syslogMessages(line)[0] ?? ''),
+        signal,
+      );
+    else await sendFrames(url, drain, lines.flatMap(syslogMessages), signal);
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     // The messages of Node.js name the host.
@@ -46,15 +51,16 @@ export const sendToDrain: SendToDrain = async (drain, lines, stopping) => {
 };
 
 async function post(
-  { url, headers, caPem }: LogDrain,
-  lines: readonly string[],
+  { url, format, headers, caPem }: LogDrain,
+  lines: readonly ShippedLine[],
   signal: AbortSignal,
 ): Promise<void> {
+  const isLoki = format === 'loki';
   const { status } = await sendHttp({
     url,
     method: 'POST',
-    headers: { 'content-type': 'application/x-ndjson', ...headers },
-    body: `${lines.join('\n')}\n`,
+    headers: { 'content-type': isLoki ? 'application/json' : 'application/x-ndjson', ...headers },
+    body: isLoki ? lokiPush(lines) : `${lines.map(jsonLine).join('\n')}\n`,
     caPem,
     deadlineMs: 2 * deadlineMs,
     signal,
@@ -67,24 +73,27 @@ async function post(
 const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
 
 /**
- * With octet counting (RFC 6587, RFC 5425). Syslog has no acknowledgements, but a receiver closes its side of the
- * connection only after it has read everything.
+ * With octet counting (RFC 6587, RFC 5425) or as lines. Syslog has no acknowledgements, but a receiver that accepts the
+ * frames closes its side of the connection only after it has read them.
  */
 async function sendFrames(
   url: URL,
-  caPem: string,
+  { caPem, format }: LogDrain,
   messages: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
   const host = hostOf(url);
   const tls = { ...(isIP(host) === 0 && { servername: host }), ...(caPem !== '' && { ca: caPem }) };
+  const frame = (text: string): string =>
+    format === 'syslog-lines' ? `${text}\n` : `${Buffer.byteLength(text)} ${text}`;
   // Any other scheme gets TLS, so that nothing is sent in the clear by mistake.
-  const socket =
-    url.protocol === 'syslog+tcp:'
-      ? connect({ host, port: Number(url.port || 514) })
-      : connectTls({ host, port: Number(url.port || 6514), ...tls });
+  const isTls = url.protocol !== 'syslog+tcp:';
+  if (isTls) await hostTrust.readHost();
+  const socket = isTls
+    ? connectTls({ host, port: Number(url.port || 6514), ...tls })
+    : connect({ host, port: Number(url.port || 514) });
   try {
-    socket.resume().end(messages.map((text) => `${Buffer.byteLength(text)} ${text}`).join(''));
+    socket.resume().end(messages.map(frame).join(''));
     await once(socket, 'close', { signal });
   } finally {
     socket.on('error', () => undefined).destroy();

@@ -79,7 +79,7 @@ export class NodeLogs {
     if (this.#isStopped) return;
     this.#hostname = node?.description?.hostname ?? '';
     const retention = logs?.retention ?? LogRetention.create();
-    this.#setDrains(logs?.drains ?? []);
+    this.#setDrains([...(logs?.drains ?? []), ...(logs?.formattedDrains ?? [])]);
     this.#hasSettings = true;
     this.#save(retention);
     this.#retention.setLimits(retention);

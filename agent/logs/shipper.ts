@@ -154,7 +154,8 @@ export class Shipper {
       if (!part || part.offset === from || !this.#offsets.delete(name)) continue;
       this.#offsets.set(name, part.offset);
       this.#unsent.set(name, from);
-      for (const record of part.records) lines.push({ ...source, ...record });
+      for (const [at, record] of part.records.entries())
+        lines.push({ ...source, ...record, position: from + at });
       bytes += part.offset - from;
       isFull = lines.length >= batchLinesMax || bytes >= batchBytes / 2;
       if (lines.length >= batchLinesMax || bytes >= batchBytes) break;

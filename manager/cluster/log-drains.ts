@@ -15,6 +15,24 @@ const ownHeaders = ['connection', 'content-length', 'expect', 'transfer-encoding
 export const drainTypeOf = ({ url }: Pick<LogDrain, 'url'>): string =>
   URL.parse(url)?.protocol.slice(0, -1) ?? '';
 
+const usualFormatOf = (url: string): string => (url.startsWith('syslog') ? 'syslog' : 'json');
+
+/** Never empty. */
+export const drainFormatOf = ({ url, format }: LogDrain): string => format || usualFormatOf(url);
+
+/** The format as it is stored. */
+function checkedFormat(given: string, { href, protocol, pathname }: URL): string {
+  const usual = usualFormatOf(href);
+  const format = given || (pathname.endsWith('/loki/api/v1/push') ? 'loki' : usual);
+  const others = protocol === 'syslog+udp:' ? [] : [usual === 'json' ? 'loki' : 'syslog-lines'];
+  if (format === usual) return '';
+  if (others.includes(format)) return format;
+  throw invalid(
+    'format',
+    `the format is not one for ${protocol}//: use ${[usual, ...others].join(' or ')}`,
+  );
+}
+
 function checkedUrl(text: string): URL {
   const url = URL.parse(text);
   if (url === null || url.hostname === '' || !types.includes(drainTypeOf({ url: text })))
@@ -48,12 +66,15 @@ function checkedHeaders(given: LogDrain['headers']): LogDrain['headers'] {
 /** `request` with what it leaves out taken from `old`. A token is never sent to another receiver unasked. */
 function completed(request: CreateLogDrainRequest, old: LogDrain): CreateLogDrainRequest {
   const url = request.url || old.url;
-  if (request.reset) return { ...request, url };
+  const [from, to] = [checkedUrl(old.url), checkedUrl(url)];
+  const isSameKind = usualFormatOf(from.href) === usualFormatOf(to.href);
+  const keepsFormat = isSameKind && from.pathname === to.pathname && to.protocol !== 'syslog+udp:';
+  const format = request.format || (keepsFormat ? drainFormatOf(old) : '');
+  if (request.reset) return { ...request, url, format };
   const hasHeaders = ({ headers }: Pick<LogDrain, 'headers'>): boolean =>
     Object.keys(headers).length > 0;
   const keepsHeaders = hasHeaders(old) && !hasHeaders(request);
   const keepsCa = old.caPem !== '' && request.caPem === '';
-  const [from, to] = [checkedUrl(old.url), checkedUrl(url)];
   if ((keepsHeaders || keepsCa) && (from.protocol !== to.protocol || from.host !== to.host))
     throw new ClusterError(
       'FAILED_PRECONDITION',
@@ -61,7 +82,7 @@ function completed(request: CreateLogDrainRequest, old: LogDrain): CreateLogDrai
         ` give them with ${keepsHeaders ? '--header-file' : '--ca-file'}, or drop them with --reset`,
     );
   const headers = keepsHeaders ? old.headers : request.headers;
-  return { ...request, url, headers, caPem: request.caPem || old.caPem };
+  return { ...request, url, format, headers, caPem: request.caPem || old.caPem };
 }
 
 const notFound = (name: string): ClusterError =>
@@ -70,7 +91,9 @@ const notFound = (name: string): ClusterError =>
 /** INVALID_SPEC for the first invalid field. */
 function checkedDrain(request: CreateLogDrainRequest, nowMs: Ms): LogDrain {
   const { name, caPem } = request;
-  const { href: url, protocol } = checkedUrl(request.url);
+  const address = checkedUrl(request.url);
+  const { href: url, protocol } = address;
+  const format = checkedFormat(request.format, address);
   const headers = checkedHeaders(request.headers);
   if (protocol.startsWith('syslog') && Object.keys(headers).length > 0)
     throw invalid('headers', 'syslog has no headers: remove them, or use an HTTP address');
@@ -78,7 +101,14 @@ function checkedDrain(request: CreateLogDrainRequest, nowMs: Ms): LogDrain {
     throw invalid('ca_pem', 'CA certificates need an address with https:// or syslog+tls://');
   if (caPem !== '' && (!caPem.includes('-BEGIN CERTIFICATE-') || caPem.includes('PRIVATE KEY')))
     throw invalid('ca_pem', 'the CA file must contain certificates in PEM format, and no key');
-  const drain = LogDrain.create({ name, url, headers, caPem, createdAtMs: Math.round(nowMs) });
+  const drain = LogDrain.create({
+    name,
+    url,
+    format,
+    headers,
+    caPem,
+    createdAtMs: Math.round(nowMs),
+  });
   if (LogDrain.encode(drain).length > limits.logDrainBytesMax)
     throw invalid(
       'url',

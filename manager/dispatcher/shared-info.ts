@@ -84,7 +84,11 @@ export class SharedInfo {
     const certificate = trustBundle(cluster);
     const registryLogins = cluster?.registryLogins ?? [];
     const drains = cluster?.logDrains ?? [];
-    const logs = LogSettings.create({ retention: cluster?.spec?.logs, drains });
+    const logs = LogSettings.create({
+      retention: cluster?.spec?.logs,
+      drains: drains.filter(({ format }) => format === ''),
+      formattedDrains: drains.filter(({ format }) => format !== ''),
+    });
     const isSame =
       Buffer.compare(LogSettings.encode(logs), LogSettings.encode(this.#logs)) === 0 &&
       areSameLogins(registryLogins, this.#registryLogins) &&

@@ -18,6 +18,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Cluster.registryLogins': 1,
   'RegistryLogin.isShared': 4,
   'Cluster.logDrains': 5,
+  'LogDrain.format': 6,
   'ClusterSpec.logs': 5,
   'NetworkAttachmentConfig.isIsolated': 5,
   'ClusterSpec.images': 1,

@@ -20215,6 +20215,7 @@ export interface LogDrain {
   readonly headers: Readonly<Record<string, string>>;
   readonly caPem: string;
   readonly createdAtMs: number;
+  readonly format: string;
 }
 export const LogDrain: MessageCodec<LogDrain> = {
   typeName: 'tessera.v1.LogDrain',
@@ -20224,9 +20225,10 @@ export const LogDrain: MessageCodec<LogDrain> = {
     { name: 'headers', number: 3, type: 'string', shape: 'map' },
     { name: 'caPem', number: 4, type: 'string', shape: 'one' },
     { name: 'createdAtMs', number: 5, type: 'uint64', shape: 'one' },
+    { name: 'format', number: 6, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', url: '', headers: {}, caPem: '', createdAtMs: 0, ...init };
+    return { name: '', url: '', headers: {}, caPem: '', createdAtMs: 0, format: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -20239,6 +20241,7 @@ export const LogDrain: MessageCodec<LogDrain> = {
     }
     if (m.caPem !== '') w.uint32(34).string(m.caPem);
     if (m.createdAtMs !== 0) w.uint32(40).uint64(safe(m.createdAtMs, 'createdAtMs'));
+    if (m.format !== '') w.uint32(50).string(m.format);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -20266,6 +20269,9 @@ export const LogDrain: MessageCodec<LogDrain> = {
         case 5:
           m.createdAtMs = toSafe(r.uint64(), 'createdAtMs');
           break;
+        case 6:
+          m.format = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -20285,6 +20291,7 @@ export interface CreateLogDrainRequest {
   readonly caPem: string;
   readonly replace: boolean;
   readonly reset: boolean;
+  readonly format: string;
 }
 export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
   typeName: 'tessera.v1.CreateLogDrainRequest',
@@ -20295,9 +20302,10 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
     { name: 'caPem', number: 4, type: 'string', shape: 'one' },
     { name: 'replace', number: 5, type: 'bool', shape: 'one' },
     { name: 'reset', number: 6, type: 'bool', shape: 'one' },
+    { name: 'format', number: 7, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', url: '', headers: {}, caPem: '', replace: false, reset: false, ...init };
+    return { name: '', url: '', headers: {}, caPem: '', replace: false, reset: false, format: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -20311,6 +20319,7 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
     if (m.caPem !== '') w.uint32(34).string(m.caPem);
     if (m.replace !== false) w.uint32(40).bool(m.replace);
     if (m.reset !== false) w.uint32(48).bool(m.reset);
+    if (m.format !== '') w.uint32(58).string(m.format);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -20340,6 +20349,9 @@ export const CreateLogDrainRequest: MessageCodec<CreateLogDrainRequest> = {
           break;
         case 6:
           m.reset = r.bool();
+          break;
+        case 7:
+          m.format = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -20548,6 +20560,7 @@ export interface LogDrainInfo {
   readonly droppedBytes: number;
   readonly failingNodes: number;
   readonly failures: readonly LogDrainFailure[];
+  readonly format: string;
 }
 export const LogDrainInfo: MessageCodec<LogDrainInfo> = {
   typeName: 'tessera.v1.LogDrainInfo',
@@ -20558,9 +20571,10 @@ export const LogDrainInfo: MessageCodec<LogDrainInfo> = {
     { name: 'droppedBytes', number: 4, type: 'uint64', shape: 'one' },
     { name: 'failingNodes', number: 5, type: 'uint32', shape: 'one' },
     { name: 'failures', number: 6, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrainFailure as MessageCodec<never> },
+    { name: 'format', number: 7, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', type: '', createdAtMs: 0, droppedBytes: 0, failingNodes: 0, failures: [], ...init };
+    return { name: '', type: '', createdAtMs: 0, droppedBytes: 0, failingNodes: 0, failures: [], format: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -20569,6 +20583,7 @@ export const LogDrainInfo: MessageCodec<LogDrainInfo> = {
     if (m.droppedBytes !== 0) w.uint32(32).uint64(safe(m.droppedBytes, 'droppedBytes'));
     if (m.failingNodes !== 0) w.uint32(40).uint32(m.failingNodes);
     for (const v of m.failures) LogDrainFailure.write(v, w.uint32(50).fork()).ldelim();
+    if (m.format !== '') w.uint32(58).string(m.format);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -20598,6 +20613,9 @@ export const LogDrainInfo: MessageCodec<LogDrainInfo> = {
           break;
         case 6:
           m.failures.push(LogDrainFailure.read(r, r.uint32() + r.pos));
+          break;
+        case 7:
+          m.format = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -20660,19 +20678,22 @@ export const LogDrainFailure: MessageCodec<LogDrainFailure> = {
 export interface LogSettings {
   readonly retention?: LogRetention | undefined;
   readonly drains: readonly LogDrain[];
+  readonly formattedDrains: readonly LogDrain[];
 }
 export const LogSettings: MessageCodec<LogSettings> = {
   typeName: 'tessera.v1.LogSettings',
   fields: [
     { name: 'retention', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogRetention as MessageCodec<never> },
     { name: 'drains', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrain as MessageCodec<never> },
+    { name: 'formattedDrains', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => LogDrain as MessageCodec<never> },
   ],
   create(init) {
-    return { drains: [], ...init };
+    return { drains: [], formattedDrains: [], ...init };
   },
   write(m, w) {
     if (m.retention !== undefined) LogRetention.write(m.retention, w.uint32(10).fork()).ldelim();
     for (const v of m.drains) LogDrain.write(v, w.uint32(18).fork()).ldelim();
+    for (const v of m.formattedDrains) LogDrain.write(v, w.uint32(26).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -20690,6 +20711,9 @@ export const LogSettings: MessageCodec<LogSettings> = {
           break;
         case 2:
           m.drains.push(LogDrain.read(r, r.uint32() + r.pos));
+          break;
+        case 3:
+          m.formattedDrains.push(LogDrain.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);

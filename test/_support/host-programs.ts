@@ -38,6 +38,10 @@ export const newestDockerd = (): Promise<string> =>
 export const newestHaproxy = async (): Promise<string> =>
   join(await unpack('haproxy', 'experimental', 'haproxy', 'haproxy'), 'haproxy');
 
+/** A folder for `chroot` with the files of a package of bookworm, and of all that it needs. */
+export const debianRoot = async (name: string): Promise<string> =>
+  join(await unpack(name, 'bookworm', name, ''), '../root');
+
 /** Lets each host of a lab run its own version of tesserad, which can be replaced while the lab runs. */
 export class HostPrograms {
   /** For `Lab.up`. */

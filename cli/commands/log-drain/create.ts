@@ -1,4 +1,4 @@
-import { UsageError } from '#lib';
+import { ClusterError, UsageError } from '#lib';
 import { ControlService } from '#proto';
 import { warner } from '../../cli.ts';
 import type { CommandModule } from '../../command.ts';
@@ -9,6 +9,7 @@ import { addExamples, once } from '../../flags/shared-flags.ts';
 interface Options {
   readonly url?: string;
   readonly urlFile?: string;
+  readonly messageFormat?: string;
   readonly headerFile?: string;
   readonly caFile?: string;
   readonly replace?: boolean;
@@ -30,11 +31,16 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        'From now on, every node sends the output of all containers to this address: as JSON lines to https:// and http://, or as syslog messages to syslog+tls://, syslog+tcp:// and syslog+udp://. No command shows the address or the headers again.',
+        "From now on, every node sends the output of all containers to this address: as JSON lines or in Loki's format to https:// and http://, or as syslog messages to syslog+tls://, syslog+tcp:// and syslog+udp://. No command shows the address or the headers again.",
       )
       .argument('<NAME>', 'name of the drain')
       .option('--url <url>', 'address of the receiver', once('--url'))
       .option('--url-file <file>', 'read an address that holds a secret from a file; - = stdin')
+      .option(
+        '--message-format <format>',
+        'json or loki for HTTP; syslog, or syslog-lines for a receiver that splits at newlines (default: by the address)',
+        once('--message-format'),
+      )
       .option(
         '--header-file <file>',
         "HTTP headers, one 'NAME: VALUE' a line; - = stdin",
@@ -48,16 +54,17 @@ export const command: CommandModule = {
       .option('--reset', 'with --replace, drop the earlier headers and CA certificates');
     addExamples(command, [
       'tsctl log-drain create central --url syslog+tls://logs.example.com:6514',
+      'tsctl log-drain create loki --url https://loki.example.com/loki/api/v1/push',
       '# With a token',
       'echo "Authorization: Bearer $TOKEN" | tsctl log-drain create search \\',
       '  --url https://logs.example.com/ingest --header-file -',
     ]);
     command.action(async (name: string, options: Options) => {
-      const { urlFile, headerFile, caFile } = options;
+      const { urlFile, headerFile, caFile, messageFormat: format } = options;
       const [replace, reset] = [options.replace === true, options.reset === true];
       if (reset && !replace) throw new UsageError('--reset requires --replace');
       const addresses = [options.url, urlFile].filter((one) => one !== undefined);
-      const isUrlKept = replace && (reset || (headerFile ?? caFile) !== undefined);
+      const isUrlKept = replace && (reset || (headerFile ?? caFile ?? format) !== undefined);
       if (addresses.length > 1 || (addresses.length === 0 && !isUrlKept))
         throw new UsageError('give the address with either --url or --url-file');
       if ([urlFile, headerFile, caFile].filter((path) => path === '-').length > 1)
@@ -74,11 +81,17 @@ export const command: CommandModule = {
         url: options.url ?? (await read('--url-file', urlFile)).trim(),
         headers: parseHeaders(await read('--header-file', headerFile)),
         caPem: await read('--ca-file', caFile),
+        format: format ?? '',
         replace,
         reset,
       };
       const connection = await cli.connect();
       const { drain } = await connection.call(ControlService.createLogDrain, request);
+      if (format && drain?.format !== format)
+        throw new ClusterError(
+          'FAILED_PRECONDITION',
+          `the managers are too old for --message-format, so drain ${name} has the usual format: upgrade them, then repeat this with --replace`,
+        );
       if (request.url === '' ? drain?.type === 'http' : isInTheClear(request.url))
         warner(cli)(
           'the URL, the headers and the logs are not encrypted on their way: prefer https://',

@@ -23,11 +23,12 @@ export const command: CommandModule = {
       const { drains } = await connection.call(ControlService.listLogDrains);
       const nowMs = cli.clock.now();
       printList(cli, options, {
-        headers: ['NAME', 'TYPE', 'CREATED', 'DROPPED', 'STATUS'],
+        headers: ['NAME', 'TYPE', 'FORMAT', 'CREATED', 'DROPPED', 'STATUS'],
         items: drains,
         row: (drain) => [
           drain.name,
           drain.type,
+          drain.format,
           ago(nowMs, drain.createdAtMs),
           humanMemory(drain.droppedBytes),
           statusOf(drain),

@@ -6,7 +6,7 @@ import {
   RemoveLogDrainResponse,
 } from '#proto';
 import type { LogDrain } from '#proto';
-import { drainTypeOf, removeDrain, storeDrain } from '../../cluster/log-drains.ts';
+import { drainFormatOf, drainTypeOf, removeDrain, storeDrain } from '../../cluster/log-drains.ts';
 import { clusterOf } from '../../objects/refs.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
@@ -26,15 +26,18 @@ export function logDrainHandlers({ store, work, clock, log }: ControlOptions): L
     for (const { id, description } of store.view((tx) => [...tx.list('node')])) {
       const status = work.logs.drainOf(id, name);
       droppedBytes += status?.droppedBytes ?? 0;
-      const error = work.logs.has(id)
-        ? (status?.error ?? '')
-        : 'its tesserad is too old: update it';
+      const knowsFormat = drain.format === '' || (description?.storeVersion ?? 0) >= 6;
+      const error =
+        work.logs.has(id) && knowsFormat
+          ? (status?.error ?? '')
+          : 'its tesserad is too old: update it';
       if (error !== '' && work.isConnected(id))
         failures.push(LogDrainFailure.create({ nodeHostname: description?.hostname || id, error }));
     }
     return LogDrainInfo.create({
       name,
       type: drainTypeOf(drain),
+      format: drainFormatOf(drain),
       createdAtMs,
       droppedBytes,
       failingNodes: failures.length,

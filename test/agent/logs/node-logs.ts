@@ -18,7 +18,7 @@ import { systemClock } from '#lib/clock-io';
 import { KeptLog, LogDrain, LogOptions, LogOrigin, LogRetention, LogSettings } from '#proto';
 import { LogStream, SessionInfo, TaskState, WorkLogs } from '#proto';
 import type { WorkUp } from '#proto';
-import { jsonLine, syslogMessage } from '#agent/logs/drain-formats';
+import { jsonLine, syslogMessages } from '#agent/logs/drain-formats';
 import type { ShippedLine } from '#agent/logs/drain-formats';
 import { sendToDrain } from '#agent/logs/drain-io';
 import type { SendToDrain } from '#agent/logs/drain-port';
@@ -365,6 +365,7 @@ const aLine = (
 ): ShippedLine => ({
   ...{ stream, atMs: Date.UTC(2026, 0, 31, 10), isContinued: false, hasNoNewline: false },
   ...{ line: Buffer.from(message), node: 'host 1', taskId: 't1', containerName: 'main' },
+  position: 0,
   origin: LogOrigin.create({ serviceId: 's1', serviceName: 'shop_web', stack: 'shop', slot: 2 }),
 });
 const head = '2026-01-31T10:00:00.000Z host_1 shop_web t1 main -';
@@ -375,7 +376,17 @@ test('output stays text in JSON and in syslog', (t) => {
     ...{ service: 'shop_web', service_id: 's1', stack: 'shop', slot: 2 },
     ...{ task_id: 't1', container: 'main', node: 'host 1' },
   });
-  t.is(syslogMessage(aLine('a\tb\r\0<0>1 c', LogStream.STDERR)), `<27>1 ${head} a\tb  <0>1 c`);
+  t.deepEqual(syslogMessages(aLine('a\tb\r\0<0>1 c', LogStream.STDERR)), [
+    `<27>1 ${head} a\tb  <0>1 c`,
+  ]);
+});
+
+test('a long line becomes syslog messages that receivers accept, with whole characters', (t) => {
+  for (const line of [Buffer.from('💥'.repeat(16 << 10)), Buffer.alloc(64 << 10, 0xff)]) {
+    const messages = syslogMessages(aLine(line));
+    t.true(messages.every((one) => one.isWellFormed() && Buffer.byteLength(one) <= 65_000));
+    t.is(messages.map((one) => one.replace(`<30>1 ${head} `, '')).join(''), String(line));
+  }
 });
 
 async function listening(t: ExecutionContext, server: Server): Promise<number> {
@@ -430,4 +441,38 @@ test('syslog is framed by its length in bytes over TCP and TLS, and by datagram 
   );
   await poll('both datagrams', () => seen.length === 2);
   t.deepEqual(seen, [`<30>1 ${head} é`, `<30>1 ${head} `]);
+});
+
+test('Loki gets a stream for each output, in which equal lines have rising times', async (t) => {
+  type Push = { streams: { stream: object; values: [string, string][] }[] };
+  const streams: Push['streams'] = [];
+  const server = createHttpServer((request, response) => {
+    void text(request).then((body) => {
+      // Loki reads any other type as protobuf.
+      if (request.headers['content-type'] === 'application/json')
+        streams.push(...(JSON.parse(body) as Push).streams);
+      response.writeHead(204).end();
+    });
+  });
+  const drain = aDrain({ url: `http://127.0.0.1:${await listening(t, server)}`, format: 'loki' });
+  await sendToDrain(drain, [aLine('a'), aLine('"b', LogStream.STDERR)], noAbort);
+  const labels = {
+    service_name: 'shop_web',
+    stack: 'shop',
+    task_id: 't1',
+    container: 'main',
+    node: 'host 1',
+  };
+  t.deepEqual(streams.splice(0), [
+    { stream: { ...labels, stream: 'stdout' }, values: [['1769853600000000000', 'a']] },
+    { stream: { ...labels, stream: 'stderr' }, values: [['1769853600000000000', '"b']] },
+  ]);
+  const node = new TestNode(t);
+  node.send = sendToDrain;
+  const logs = LogSettings.create({ formattedDrains: [{ ...drain, createdAtMs: 0 }] });
+  node.logs.setSession(SessionInfo.create({ logs }));
+  await node.write('running', 'same\n'.repeat(5_000));
+  const times = (): string[] => streams.flatMap(({ values }) => values.map(([time]) => time));
+  await poll('all lines', () => times().length === 5_000);
+  t.deepEqual(times(), [...new Set(times())].toSorted());
 });

@@ -417,6 +417,9 @@ test('drains are checked without repeating their secrets, and listed with their 
     { headers: { 'Content-Length': '1' } },
     { headers: { key: 'hunter2'.repeat(3_000) } },
     { caPem: 'hunter2' },
+    { format: 'hunter2' },
+    { format: 'syslog-lines' },
+    { url: 'syslog+udp://logs.example', format: 'syslog-lines' },
   ])
     t.regex(await create(init), /^INVALID_SPEC: (?!.*hunter2)/s);
   t.is(await create({}), 'accepted');
@@ -453,4 +456,25 @@ test('a replaced drain keeps its headers, but never for another receiver', async
     t.regex(await replace({ url }), /^FAILED_PRECONDITION: .*--reset/);
   t.is(await replace({ url: 'https://b.example/', reset: true }), 'accepted');
   t.deepEqual(stored()?.headers, {});
+});
+
+test("a drain's format follows from its address and stays, and an older node says that it lacks it", async (t) => {
+  const own = await make();
+  keeping(own, 'n1', []);
+  const store = async (init: Partial<CreateLogDrainRequest>) => {
+    const request = CreateLogDrainRequest.create({ name: 'central', replace: true, ...init });
+    const { drain } = await own.control.createLogDrain(request, aCall());
+    return [drain?.format, drain?.failures[0]?.error];
+  };
+  const old = 'its tesserad is too old: update it';
+  const url = 'https://a.example/loki/api/v1/push';
+  t.deepEqual(await store({ url, replace: false }), ['loki', old]);
+  t.deepEqual(await store({ format: 'json' }), ['json', undefined]);
+  t.deepEqual(await store({ reset: true }), ['json', undefined]);
+  t.deepEqual(await store({ url: 'syslog+tcp://a', format: 'syslog-lines' }), [
+    'syslog-lines',
+    old,
+  ]);
+  t.deepEqual(await store({ url: 'syslog+tls://b' }), ['syslog-lines', old]);
+  t.deepEqual(await store({ url: 'syslog+udp://b' }), ['syslog', undefined]);
 });
