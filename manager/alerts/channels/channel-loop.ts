@@ -112,12 +112,13 @@ export class ChannelLoop implements LeaderLoop {
     const failure = await this.#send(channel, message, signal);
     const askedMs = Math.min(failure?.retryAfterMs ?? 0, retryAfterMaxMs);
     const waitMs = Math.round(Math.max(askedMs, backoffMs(retry, failureCount, random)));
+    const isSent = failure === undefined || failure.isPartial === true;
     await this.#record(id, failure, ({ sendingSequence }) =>
-      failure === undefined
-        ? { sentSequence: sendingSequence }
+      isSent
+        ? { sentSequence: sendingSequence, sentAtMs: clock.now(), failureCount: 0, retryAtMs: 0 }
         : { retryAtMs: clock.now() + waitMs },
     );
-    return failure === undefined ? pauseMs - gatherMs : 0;
+    return isSent ? pauseMs - gatherMs : 0;
   }
 
   /** Sends one heartbeat. Returns the time until the next. */

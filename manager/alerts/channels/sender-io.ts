@@ -58,8 +58,10 @@ export const networkSender =
     const signal = AbortSignal.any([stop, deadline]);
     try {
       if (spec?.type === AlertChannelType.SMTP) {
-        await sendMail(spec, message, signal);
-        return undefined;
+        const refused = await sendMail(spec, message, signal);
+        if (refused.length === 0) return undefined;
+        const error = `the mail server refused ${refused.join(', ')}, and accepted the other recipients`;
+        return { error, isPartial: true };
       }
       const limits = { caPem: spec?.caPem ?? '', deadlineMs: 2 * deadlineMs, signal };
       return failureOf(await sendHttp({ ...httpRequestOf(channel, message), ...limits }));

@@ -6,6 +6,8 @@ import type { Message } from './outbox.ts';
 export interface SendFailure {
   /** Has no part of the channel's address, and nothing that the receiver has written. */
   readonly error: string;
+  /** The message has reached other recipients, so it is not sent again. */
+  readonly isPartial?: boolean;
   /** The pause that the receiver has asked for. */
   readonly retryAfterMs?: Ms;
 }

@@ -51,7 +51,7 @@ function judgeChannel({ spec, delivery }: AlertChannel): Verdicts {
   if (!delivery?.error) return {};
   const name = spec?.name ?? '';
   const condition = {
-    summary: `alert channel ${name} accepts no messages`,
+    summary: `alert channel ${name} ${delivery.failureCount === 0 ? 'misses some recipients' : 'accepts no messages'}`,
     cause: delivery.error,
     remedy: `check the receiver with 'tsctl alert channel test ${name}', or remove the channel`,
     sinceMs: delivery.failingSinceMs,

@@ -423,6 +423,19 @@ test('a dead channel delays no other, backs off, and gets everything in order in
   t.deepEqual(sequence('dead'), sequence('ops'));
 });
 
+test('a mail that only some recipients get is sent once, and raises an alert', async (t) => {
+  const world = await AlertWorld.make();
+  world.receivers.set('ops', () => ({ error: 'refused b@example.com', isPartial: true }));
+  await world.loseNode('n1');
+  await world.minutes(60);
+  const sent = world.attempts.flatMap(({ message }) => message.alerts);
+  t.deepEqual(
+    sent.map(({ kind }) => kind),
+    ['node-down', 'channel-failing'],
+  );
+  t.like(sent[1], { cause: 'refused b@example.com' });
+});
+
 test('a new leader repeats an unconfirmed message unchanged, and a new channel gets what is firing', async (t) => {
   const world = await AlertWorld.make();
   world.receivers.set('ops', hangs);

@@ -8,6 +8,7 @@ import type { ExecutionContext } from 'ava';
 import { SMTPServer } from 'smtp-server';
 import type { SMTPServerOptions } from 'smtp-server';
 import { Alert, AlertChannel, AlertChannelSpec, AlertChannelType, AlertState } from '#proto';
+import { greetingName } from '#manager/alerts/channels/mail-io';
 import type { Message } from '#manager/alerts/channels/outbox';
 import { networkSender } from '#manager/alerts/channels/sender-io';
 import { signatureHeaders } from '#manager/alerts/channels/webhook';
@@ -177,6 +178,24 @@ test('mail goes over TLS and STARTTLS, only to a trusted server', async (t) => {
       error: 'the mail server refused the user or password (535)',
     });
   }
+});
+
+test('without a password, any certificate serves for STARTTLS unless a CA is named', async (t) => {
+  const { key, cert } = makeCertificate('DNS:other.example');
+  const { at, mails } = await mailServer(t, { key, cert, authOptional: true });
+  t.is(await send({ ...mail, address: `smtp://${at}` }), undefined);
+  const caPem = makeCertificate('IP:127.0.0.1').ca;
+  t.truthy(await send({ ...mail, address: `smtp://${at}`, caPem }));
+  t.like(mails, [{ isSecure: true }]);
+  const tls = await mailServer(t, { key, cert, authOptional: true, secure: true });
+  t.truthy(await send({ ...mail, address: `smtps://${tls.at}` }));
+  t.deepEqual([mails.length, tls.mails.length], [1, 0]);
+});
+
+test('the greeting is a domain name, if the host or the sender has one', (t) => {
+  t.is(greetingName('host1.example.org', 'a@example.com'), 'host1.example.org');
+  t.is(greetingName('host1', 'a.b@example.com'), 'example.com');
+  t.is(greetingName('host1', 'a.b@localhost'), undefined);
 });
 
 test('a mail server that says nothing is left at the deadline', async (t) => {
