@@ -110,7 +110,8 @@ export function kubernetesPlatform(kubectl: readonly string[]): Platform {
       const texts = (await podsOf(target)).map(({ metadata }) =>
         run(line(target.namespace, 'logs', metadata.name, ...flags)),
       );
-      return (await Promise.all(texts)).join('\n');
+      // Lines without a time are about containers that have not started.
+      return (await Promise.all(texts)).join('\n').replace(/^[^\d\n].*$/gm, '');
     },
     pods: async (target) => (await podsOf(target)).map(stateOf),
   };

@@ -10,7 +10,11 @@ interface TaskView {
   readonly desiredState: string;
   readonly status: {
     readonly state: string;
-    readonly containers?: readonly { readonly readiness?: { readonly state?: string } }[];
+    readonly localRestarts?: { readonly isStarting?: boolean };
+    readonly containers?: readonly {
+      readonly exitCode?: number;
+      readonly readiness?: { readonly state?: string };
+    }[];
   };
 }
 
@@ -28,7 +32,8 @@ function stateOf({ kind }: Target, { status, desiredState }: TaskView): (keyof P
   const isReady =
     status.state === 'RUNNING' &&
     ['RUNNING', 'COMPLETE'].includes(desiredState) &&
-    (status.containers ?? []).every(({ readiness }) => readiness?.state !== 'UNHEALTHY');
+    status.localRestarts?.isStarting !== true &&
+    (status.containers ?? []).every((one) => one.readiness?.state !== 'UNHEALTHY' && !one.exitCode);
   return [isReady ? 'ready' : 'unready'];
 }
 
