@@ -230,8 +230,8 @@ async function prepareVolumes(
     prepared.push({ need, path, source: await withFiles(host, record, need, path, signal) });
     signal.throwIfAborted();
   }
-  // After all copies, which bring their own owners.
-  if (spec?.fsGroup !== undefined)
+  // After all copies, which bring their own owners. Not under containers that run, before another one is restarted.
+  if (spec?.fsGroup !== undefined && record.status.state < TaskState.RUNNING)
     for (const { need, path } of prepared)
       if (isGivenToGroup(record.task, need))
         await host.files.mounts.giveToGroup(path, spec.fsGroup, signal);

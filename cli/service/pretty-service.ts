@@ -230,6 +230,7 @@ export function prettyService(
     ...section('All containers', [
       ['Volume group', String(spec?.task?.fsGroup ?? '')],
       ['Process namespace', spec?.task?.isPidShared === true ? 'shared' : ''],
+      ['Restarted', spec?.task?.containerRestart === undefined ? '' : 'one by one'],
     ]),
     ...section('Resources', [
       ...resourceLines('Reserved', resources?.reservations),

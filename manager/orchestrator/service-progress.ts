@@ -12,7 +12,7 @@ import {
   TaskState,
   UpdateState,
 } from '#proto';
-import type { Node, Service, Task } from '#proto';
+import type { ContainerSpec, Node, Service, Task } from '#proto';
 import { kindLabel } from '#spec/namespace';
 import { isExpectedOn } from './global.ts';
 import { isGivenUp, ranSinceMs } from './restart.ts';
@@ -116,6 +116,10 @@ function updateProgress(
   }
 }
 
+/** A health check with an initial delay counts as passed until it fails. */
+const isPresumedHealthy = ({ health, startup, readiness }: ContainerSpec): boolean =>
+  Boolean(health?.initialDelayMs) && startup === undefined && readiness === undefined;
+
 function slotProgress(input: ProgressInput, members: readonly Task[]): ServiceProgress {
   const { service, nowMs, node } = input;
   const isUp = (task: Task): boolean =>
@@ -125,7 +129,8 @@ function slotProgress(input: ProgressInput, members: readonly Task[]): ServicePr
   if (running !== undefined) {
     // A task with a health check runs once a check has passed.
     const isChecked =
-      running.status?.containers.some(({ health }) => health !== undefined) === true;
+      running.status?.containers.some(({ health }) => health !== undefined) === true &&
+      running.spec?.containers.some(isPresumedHealthy) !== true;
     const isOld = running.specVersion !== service.specVersion || !input.isMonitored || isChecked;
     // Its node's clock may be behind.
     const sinceMs = pastTime(Math.max(ranSinceMs(running), running.meta?.updatedAtMs ?? 0), nowMs);

@@ -7,6 +7,7 @@ import {
   TaskState,
   TaskStateNames,
   UpdateState,
+  hasFailedContainer,
 } from '#proto';
 import type { Node, NodeSummary, Service, ServiceSummary, Stack, StackStatus, Task } from '#proto';
 import { titleCase } from '#spec/units';
@@ -154,6 +155,7 @@ export function taskState(task: Task, node: Node | undefined): State {
   if (current < TaskState.RUNNING)
     return restartCountOf(task) > 0 ? state('warn', 'Restarting') : state('busy', name);
   if (task.status?.localRestarts?.isStarting === true) return state('warn', 'Restarting');
+  if (hasFailedContainer(task.spec, task.status)) return state('bad', 'Container failed');
   if (containers.some(({ health }) => health?.state === HealthState.UNHEALTHY))
     return state('bad', 'Unhealthy');
   if (containers.some(({ readiness }) => readiness && readiness.state !== HealthState.HEALTHY))

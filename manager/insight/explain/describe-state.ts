@@ -5,6 +5,7 @@ import {
   Availability,
   NodeState,
   HealthState,
+  hasFailedContainer,
   localRestartsText,
   RestartCondition,
   TaskState,
@@ -82,9 +83,11 @@ function reasonOf(snapshot: ClusterSnapshot, taskInSlot: TaskInSlot): string {
     case TaskState.RUNNING:
       if (isRunning(task)) return `running on ${node}`;
       if (task.status?.localRestarts?.isStarting === true) return startingReason(task, node);
+      if (hasFailedContainer(task.spec, task.status))
+        return `not ready on ${node}: a container has failed, and is not restarted`;
       return isUnready(task)
         ? `not ready on ${node}: it gets no connections until a readiness check passes`
-        : `unhealthy on ${node}, about to be replaced`;
+        : `unhealthy on ${node}, about to be ${task.spec?.containerRestart ? 'restarted' : 'replaced'}`;
     default:
       return endReason(snapshot, taskInSlot, node);
   }

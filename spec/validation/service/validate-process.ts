@@ -71,6 +71,9 @@ function validateArguments(at: string, container: ContainerSpec): void {
 export function validateProcess(at: string, container: ContainerSpec): void {
   validateArguments(at, container);
   validateEnv(at, container.env);
+  const { terminationMessagePath: messagePath } = container;
+  if (messagePath !== '')
+    requirePath(`${at}.termination_message_path`, 'terminationMessagePath', messagePath);
   if (container.workingDirectory !== '')
     requirePath(`${at}.working_directory`, '--workdir', container.workingDirectory);
   const { user, security } = container;

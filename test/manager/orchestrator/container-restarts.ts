@@ -2,7 +2,7 @@
 import test from 'ava';
 import * as wire from '#proto';
 import { RestartCondition, TaskState, UpdateState } from '#proto';
-import type { Task, TaskStatus } from '#proto';
+import type { Service, Task, TaskStatus } from '#proto';
 import { failuresOf } from '#manager/orchestrator/job-slots';
 import { progressOf } from '#manager/orchestrator/service-progress';
 import { aTask } from '#test/_support/objects';
@@ -50,6 +50,12 @@ test('an update waits for a container that crashes before it is ready, but not f
   t.is(await updateAfter(TaskState.STARTING, 7), UpdateState.PAUSED);
 });
 
+const progressAt = (nowMs: number, service: Service, task: Task) =>
+  progressOf({
+    ...{ service, tasks: [task], nowMs, sinceMs: 0, isRollback: false, isMonitored: true },
+    ...{ node: () => undefined, nodes: () => [] },
+  });
+
 test('a new service whose container keeps crashing fails its deployment', (t) => {
   const service = aServiceOf('web', { replicas: 1 });
   const task = aTask({
@@ -59,13 +65,8 @@ test('a new service whose container keeps crashing fails its deployment', (t) =>
     desiredState: TaskState.RUNNING,
     status: crashed({ state: TaskState.STARTING }, 5),
   });
-  const at = (nowMs: number) =>
-    progressOf({
-      ...{ service, tasks: [task], nowMs, sinceMs: 0, isRollback: false, isMonitored: true },
-      ...{ node: () => undefined, nodes: () => [] },
-    });
-  t.is(at(30_000).kind, 'under-way');
-  t.like(at(61_000), { kind: 'failed', task });
+  t.is(progressAt(30_000, service, task).kind, 'under-way');
+  t.like(progressAt(61_000, service, task), { kind: 'failed', task });
 });
 
 test('restarts count towards the back-off limit of a job, unless only sidecars are restarted', (t) => {
@@ -75,4 +76,24 @@ test('restarts count towards the back-off limit of a job, unless only sidecars a
     return failuresOf({ key: '1', number: 1, nodeId: '', tasks: [task] });
   };
   t.deepEqual([failures(RestartCondition.ON_FAILURE), failures(RestartCondition.NONE)], [3, 1]);
+});
+
+test('a new task is watched for a while if its health check has not run yet', (t) => {
+  const service = aServiceOf('web', { replicas: 1 });
+  const kindWith = (initialDelayMs: number): string => {
+    const health = wire.HealthCheck.create({ initialDelayMs });
+    const passed = wire.HealthStatus.create({ state: wire.HealthState.HEALTHY });
+    const task = aTask({
+      ...{ serviceId: service.id, specVersion: service.specVersion, slot: 1 },
+      spec: wire.TaskSpec.create({ containers: [wire.ContainerSpec.create({ health })] }),
+      desiredState: TaskState.RUNNING,
+      status: wire.TaskStatus.create({
+        state: TaskState.RUNNING,
+        runningAtMs: 1_000,
+        containers: [wire.ContainerStatus.create({ health: passed })],
+      }),
+    });
+    return progressAt(2_000, service, task).kind;
+  };
+  t.deepEqual([kindWith(0), kindWith(30_000)], ['done', 'under-way']);
 });
