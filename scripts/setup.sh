@@ -35,6 +35,7 @@ htpasswd apache2-utils
 openssl openssl
 redis-server redis-server
 redis-cli redis-tools
+prometheus-redis-exporter prometheus-redis-exporter
 pg_lsclusters postgresql
 nginx nginx
 h2load nghttp2-client
