@@ -23,6 +23,7 @@ const gate: readonly string[] = [
 const alone: readonly string[] = [
   'alerts',
   'dashboard',
+  'deployments',
   'linearizability',
   'load-balancer',
   'managers',

@@ -1,5 +1,5 @@
 /**
- * Reads the open and held requests of the services that autoscale from HAProxy: every second, and as soon as a request is
+ * Reads the open and held requests of the services that autoscale, or are in the gap of an update, from HAProxy: every second, and as soon as a request is
  * held. It only reads, so it has a loop of its own, which no certificate or reload delays. Without such services it rests.
  */
 import { messageOf, sleep, Wakeup } from '#lib';

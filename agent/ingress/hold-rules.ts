@@ -1,5 +1,5 @@
 /**
- * How HAProxy holds the requests of a service that autoscales while it has no task. Pure.
+ * How HAProxy holds the requests of a service while it has no task, because it autoscales or is being updated. Pure.
  *
  *   route's backend ──► tasks
  *        │ backup server: no task is enabled
@@ -53,14 +53,15 @@ export const holdingRules = (routeRules: readonly string[]): string[] => [
   ...routeRules.filter(isCookieRule),
 ];
 
-/** The rules of the route's backend. `serviceKey`: hexadecimal. */
+/** The rules of the route's backend. `serviceKey`: hexadecimal. `waitMs`: 0 = that of `HoldLimits`. */
 export const withHold = (
   routeRules: readonly string[],
   holdingBackend: string,
   serviceKey: string,
+  waitMs: Ms,
 ): string[] => [
   ...routeRules.map((rule) => (rule.startsWith('cookie ') ? `${rule} preserve` : rule)),
-  `http-request set-var(txn.hold) str(${holdingBackend}+${serviceKey})`,
+  `http-request set-var(txn.hold) str(${holdingBackend}+${serviceKey}${waitMs > 0 ? `+${waitMs}` : ''})`,
   `http-response del-header ${padding.name}`,
   `server hold ${holdSocket} backup ${serverOptions}`,
 ];

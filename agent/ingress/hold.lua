@@ -1,4 +1,4 @@
--- Waits until the request's backend has a task, for at most the given time (hold-rules.ts).
+-- Waits until the request's backend has a task, for at most its service's time or else the given one (hold-rules.ts).
 
 local function milliseconds()
   local now = core.now()
@@ -6,7 +6,8 @@ local function milliseconds()
 end
 
 core.register_action('hold', { 'http-req' }, function(txn, wait_ms)
-  local backend, deadline = txn:get_var('txn.backend'), milliseconds() + tonumber(wait_ms)
+  local own_ms = txn:get_var('txn.hold'):match('^[^+]*%+[^+]*%+(%d+)$')
+  local backend, deadline = txn:get_var('txn.backend'), milliseconds() + tonumber(own_ms or wait_ms)
   while txn.c:nbsrv(backend) == 0 and txn.f:stopping() == 0 and milliseconds() < deadline do
     -- However many requests wait, all together look at most 5,000 times a second.
     core.msleep(10 + txn.f:fe_conn() // 5)

@@ -1,5 +1,5 @@
 /**
- * Keeps requests from a new task of a service that autoscales until it accepts connections. A task without a health check is
+ * Keeps requests from a new task of a service whose requests are held until it accepts connections. A task may be
  * RUNNING before it listens, and HAProxy would retry the held requests only three times, a second apart.
  */
 import type { Clock, Ms, Timer } from '#lib';

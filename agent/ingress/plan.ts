@@ -174,7 +174,7 @@ export class Planner {
   }
 
   #compile(
-    { serviceId, isAutoscaled }: RoutedService,
+    { serviceId, isAutoscaled, holdMs }: RoutedService,
     route: Route,
     served: ServedRoute,
   ): CompiledRoute {
@@ -193,7 +193,9 @@ export class Planner {
       isAutoscaled && port !== 0
         ? this.#named({ ...tasks, rules: holdingRules(rules), users: [] }, '', holdingPrefix)
         : undefined;
-    const ownRules = holding ? withHold(rules, holding.name, this.#digest(serviceId)) : rules;
+    const ownRules = holding
+      ? withHold(rules, holding.name, this.#digest(serviceId), holdMs)
+      : rules;
     const own = this.#named({ ...tasks, rules: ownRules, users: userLines(users) }, scope);
     return { route, path, backends: [own, auth, holding].filter((one) => one !== undefined) };
   }

@@ -108,9 +108,10 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--update-start-timeout <duration>':
     'maximum time for a started task to reach RUNNING, in addition to --health-start-period (default 10m)',
   '--update-max-failure-ratio <ratio>': 'failure rate to tolerate, 0 to 1 (default 0)',
-  '--update-order <order>': 'update order: stop-first or start-first (default stop-first)',
+  '--update-order <order>':
+    'update order: stop-first or start-first (default stop-first; with a route start-first where possible)',
   '--update-failure-action <action>':
-    'action on update failure: pause, continue or rollback (default pause)',
+    'action on update failure: pause, continue or rollback (default pause; with a route rollback)',
   '--rollback-parallelism <n>':
     'maximum number of tasks replaced simultaneously; 0 = all at once (default 1)',
   '--rollback-delay <duration>': 'delay between rollbacks (default 0s)',
@@ -118,7 +119,8 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--rollback-start-timeout <duration>':
     'maximum time for a started task to reach RUNNING, in addition to --health-start-period (default 10m)',
   '--rollback-max-failure-ratio <ratio>': 'failure rate to tolerate, 0 to 1 (default 0)',
-  '--rollback-order <order>': 'rollback order: stop-first or start-first (default stop-first)',
+  '--rollback-order <order>':
+    'rollback order: stop-first or start-first (default stop-first; with a route start-first where possible)',
   '--rollback-failure-action <action>':
     'action on rollback failure: pause or continue (default pause)',
   '--max-concurrent <n>': 'maximum number of tasks to run concurrently (default: --replicas)',

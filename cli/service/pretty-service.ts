@@ -25,18 +25,31 @@ function labelLines(labels: Readonly<Record<string, string>>): string[] {
   return pairs.length === 0 ? [] : ['Labels:', ...pairs];
 }
 
-function updateSection(title: string, update: UpdateConfig | undefined): string[] {
-  if (update === undefined) return [];
+function updateSection(
+  title: string,
+  update: UpdateConfig | undefined,
+  isOrderAutomatic = false,
+  isActionAutomatic = false,
+): string[] {
+  const order = isOrderAutomatic && !update?.order ? 'start-first where possible' : '';
+  const action = isActionAutomatic && !update?.failureAction ? 'rollback' : '';
+  if (update === undefined)
+    return order + action === ''
+      ? []
+      : section(title, [
+          ['On failure', action],
+          ['Order', order],
+        ]);
   return section(title, [
     ['Parallelism', update.parallelism === 0 ? 'all' : String(update.parallelism)],
     ['Delay', update.delayMs === 0 ? '' : shortDuration(update.delayMs)],
-    ['On failure', word(FailureActionNames, update.failureAction)],
+    ['On failure', action || word(FailureActionNames, update.failureAction)],
     ['Monitor', shortDuration(update.monitorMs)],
     ['Start timeout', update.startTimeoutMs ? shortDuration(update.startTimeoutMs) : ''],
     ['Canary tasks', update.canary ? String(update.canary) : ''],
     ['Canary requests', update.canaryPercent ? `${update.canaryPercent}%` : ''],
     ['Max failure ratio', String(update.maxFailureRatio)],
-    ['Order', word(UpdateOrderNames, update.order)],
+    ['Order', order || word(UpdateOrderNames, update.order)],
   ]);
 }
 
@@ -244,8 +257,13 @@ export function prettyService(
           ['Max attempts', restart.attemptsMax === 0 ? '' : String(restart.attemptsMax)],
         ])),
     ...section('Disruption', [['Max unavailable', unavailableWord(spec?.disruption)]]),
-    ...updateSection('Update', spec?.update),
-    ...updateSection('Rollback', spec?.rollback),
+    ...updateSection(
+      'Update',
+      spec?.update,
+      spec?.automaticUpdate?.updateOrder,
+      spec?.automaticUpdate?.failureAction,
+    ),
+    ...updateSection('Rollback', spec?.rollback, spec?.automaticUpdate?.rollbackOrder),
     ...networkSections(service, names),
   ];
   return `${lines.join('\n')}\n\n`;

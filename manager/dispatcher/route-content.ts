@@ -10,6 +10,7 @@ import { trustBundle } from '../ca/root-rotation.ts';
 import { gatewayKeyOf, gatewayRouteOf } from '../ingress/gateway-route.ts';
 import { usersOf } from '../ingress/passwords.ts';
 import { holdsRequests, routedPortsOf } from '../ingress/routes.ts';
+import { gapHoldMs, hasUpdateGap } from '../ingress/update-gap.ts';
 import { authServerOf, routesOf } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { canaryOf, canaryPercentOf } from '../tasks/canary.ts';
@@ -50,19 +51,22 @@ function canaryShare(tx: ReadTransaction, service: Service): Partial<RoutedServi
   return { canaryTaskIds, canaryPercent: canaryPercentOf(service) };
 }
 
-/** Undefined if the service has no routes and none asks it. */
+/** Undefined if the service has no routes and none asks it. `before`: what was published. */
 export function routedService(
   tx: ReadTransaction,
   service: Service | undefined,
+  before?: RoutedService,
 ): RoutedService | undefined {
   if (service === undefined) return undefined;
   const routes = routesOf(service).map((route) => servedRoute(tx, route));
   if (routes.length === 0 && routedPortsOf(tx, service).length === 0) return undefined;
+  const hasGap = hasUpdateGap(tx, service, (before?.holdMs ?? 0) > 0);
   return RoutedService.create({
     serviceId: service.id,
     name: service.spec?.name ?? '',
     routes,
-    isAutoscaled: holdsRequests(service),
+    isAutoscaled: hasGap || holdsRequests(service),
+    holdMs: hasGap ? gapHoldMs : 0,
     ...canaryShare(tx, service),
   });
 }

@@ -3,6 +3,7 @@ import type { MessageCodec, Node, Service } from '#proto';
 import { servedCertificate } from '../ingress/certificates/served.ts';
 import { hasRoutes, ingressSpecOf, isIngressNode, routedServices } from '../ingress/routes.ts';
 import { servicesWithRouteSecret } from '../ingress/routes.ts';
+import { hasUpdateGap } from '../ingress/update-gap.ts';
 import { routeKeys, routesOf } from '../store/route-keys.ts';
 import type { ReadTransaction, StoreEvent } from '../store/types.ts';
 import { canaryPercentOf } from '../tasks/canary.ts';
@@ -66,6 +67,7 @@ export class RoutePublication {
   /** Processes a commit; `tx` reads the state after it. */
   take(tx: ReadTransaction, events: readonly StoreEvent[]): void {
     if (this.#hasRoutes) for (const id of changedCanaries(tx, events)) this.#setService(tx, id);
+    if (this.#hasRoutes) this.#setGaps(tx, events);
     for (const event of events)
       switch (event.table) {
         case 'service':
@@ -140,7 +142,24 @@ export class RoutePublication {
   }
 
   #setService(tx: ReadTransaction, id: string): void {
-    this.#set(this.#services, id, routedService(tx, tx.get('service', id)));
+    const before = this.#services.objects.get(id);
+    this.#set(this.#services, id, routedService(tx, tx.get('service', id), before));
+  }
+
+  /** Whether requests are held depends on the tasks of a service, and on its stack. */
+  #setGaps(tx: ReadTransaction, events: readonly StoreEvent[]): void {
+    const ids = new Set<string>();
+    for (const { table, object } of events)
+      if (table === 'task') ids.add(object.serviceId);
+      else if (table === 'stack')
+        for (const [id, { holdMs }] of this.#services.objects) if (holdMs > 0) ids.add(id);
+    for (const id of ids) {
+      const before = this.#services.objects.get(id);
+      const service = before && tx.get('service', id);
+      const wasHeld = (before?.holdMs ?? 0) > 0;
+      if (service !== undefined && hasUpdateGap(tx, service, wasHeld) !== wasHeld)
+        this.#setService(tx, id);
+    }
   }
 
   #setCertificate(tx: ReadTransaction, host: string): void {

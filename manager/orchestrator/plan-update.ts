@@ -13,12 +13,14 @@ import { canaryMaxOf } from './held-slots.ts';
 import { emptyPlan, never, stepOf } from './plan.ts';
 import type { Change, Plan, Step, PlanContext } from './plan.ts';
 import { desire } from './plan-slot.ts';
+import { planRoom } from './make-room.ts';
 import { replaceSlot } from './replace-slot.ts';
 import { replicasOf, updateConfigOf } from '../tasks/service-config.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
 import { isStopped, isWanted } from '../tasks/task-state.ts';
+import { isActionAutomatic, isOrderAutomatic, orderOf } from '../tasks/update-order.ts';
 import { isUpdating, updateStateOf } from '../tasks/update-state.ts';
 import { classify } from './update-slot.ts';
 import type { SlotProgress } from './update-slot.ts';
@@ -58,7 +60,7 @@ export function planUpdate(context: PlanContext, input: UpdateInput): Plan {
   if (isWaiting(service)) return emptyPlan;
   const state = updateStateOf(service);
   const isRollback = state === UpdateState.ROLLBACK_STARTED;
-  const config = updateConfigOf(service, isRollback);
+  const config = { ...updateConfigOf(service, isRollback), order: orderOf(service, isRollback) };
   const isCanary = service.updateStatus?.canary === CanaryState.WAITING;
   if (state === UpdateState.PAUSED && isCanary) return planWaiting(context, input, config);
   if (state !== UpdateState.NONE && !isUpdating(service)) return emptyPlan;
@@ -101,14 +103,18 @@ export function planUpdate(context: PlanContext, input: UpdateInput): Plan {
       );
   const canary = canaryOf(service, progress);
   const begun = begin(context, input, config, progress, canary.room);
-  steps.push(...begun);
+  const room = isOrderAutomatic(service, isRollback)
+    ? planRoom(context, service, input.slots)
+    : emptyPlan;
+  steps.push(...begun, ...room.steps);
   if (canary.isDone && begun.length === 0 && context.nowMs >= progress.watchedAtMs)
     return { ...emptyPlan, steps: [...steps, waiting(service, progress)] };
   const { underWayCount, outdated, onDownNodeCount } = progress;
   const isDone = begun.length + underWayCount + outdated.length + onDownNodeCount === 0;
   if (!isDone) {
     const watchedAtMs = canary.isDone ? progress.watchedAtMs : never;
-    return { steps, recheckAtMs: Math.min(progress.recheckAtMs, watchedAtMs), slotRechecks: [] };
+    const recheckAtMs = Math.min(progress.recheckAtMs, watchedAtMs, room.recheckAtMs);
+    return { steps, recheckAtMs, slotRechecks: [] };
   }
   if (context.nowMs < progress.watchedAtMs)
     return { steps, recheckAtMs: progress.watchedAtMs, slotRechecks: [] };
@@ -260,12 +266,14 @@ function started(context: PlanContext, service: Service, isRollback: boolean): S
     resumedAtMs: undefined,
     canary: undefined,
     canaryCounts: undefined,
+    cause: undefined,
   });
 }
 
 function completed(context: PlanContext, service: Service, isRollback: boolean): Step {
   const counts = service.updateStatus?.canaryCounts;
-  const cause = counts === undefined ? '' : `: ${canaryText(counts)}`;
+  const why = counts === undefined ? service.updateStatus?.cause : canaryText(counts);
+  const cause = why === undefined ? '' : `: ${why}`;
   return withStatus(service, {
     state: isRollback ? UpdateState.ROLLBACK_COMPLETED : UpdateState.COMPLETED,
     completedAtMs: context.nowMs,
@@ -299,10 +307,12 @@ function failed(
   if (config.failureAction === FailureAction.CONTINUE) return undefined;
   // A failed rollback is never rolled back.
   if (isRollback) return paused(UpdateState.ROLLBACK_PAUSED, 'rollback paused');
+  const spec = service.previousSpec;
+  const isAutomatic = isActionAutomatic(service) && context.isInDeployment?.(service) !== true;
+  if (isAutomatic && spec !== undefined) return rollbackStep(service, spec, context.nowMs, why);
   if (config.failureAction === FailureAction.PAUSE)
     return paused(UpdateState.PAUSED, 'update paused');
   if (config.failureAction !== FailureAction.ROLLBACK) return assertNever(config.failureAction);
-  const spec = service.previousSpec;
   if (spec === undefined)
     return paused(UpdateState.PAUSED, 'update paused, no previous spec to roll back to,');
   return rollbackStep(service, spec, context.nowMs, why);
@@ -322,6 +332,7 @@ export function rollbackStep(
     startedAtMs: nowMs,
     message: `rolling back after a failure: ${why}`,
     canaryCounts,
+    cause: isActionAutomatic(service) ? why : undefined,
     specVersion,
   });
   const set = {

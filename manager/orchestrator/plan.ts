@@ -11,6 +11,10 @@ export interface PlanContext {
   readonly random: Random;
   node(id: string): Node | undefined;
   nodes(): Iterable<Node>;
+  /** Omitted: an update never makes room for a new task. */
+  tasksOfNode?(id: string): Iterable<Task>;
+  /** Whether its stack decides what follows a failed update; omitted: no. */
+  isInDeployment?(service: Service): boolean;
   /** When tasks of a DOWN node are replaced; Infinity while too many nodes are DOWN. */
   replaceAtMs(node: Node): Ms;
   /** Whether the task's volumes make it leave its node or hold it there; omitted: no task has volumes. */

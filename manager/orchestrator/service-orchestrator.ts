@@ -28,6 +28,7 @@ import { isRunning, stateOf } from '../tasks/task-state.ts';
 import { isLeaving } from '../tasks/volume-location.ts';
 import { sharedVolumesIn } from '../volumes/sole-writer.ts';
 import { volumeVerdict } from '../volumes/task-verdict.ts';
+import { isInDeployment } from '../tasks/update-order.ts';
 import { isUpdatePaused, isUpdating } from '../tasks/update-state.ts';
 import { DelayQueue } from '../loops/delay-queue.ts';
 import { DisruptionBudgets } from '../tasks/disruption-budgets.ts';
@@ -365,6 +366,8 @@ export class ServiceOrchestrator implements LeaderLoop {
       random,
       node: (id) => this.#nodes.get(id),
       nodes: () => this.#nodes.all(),
+      tasksOfNode: (id) => tx.tasksOfNode(id),
+      isInDeployment: (service) => isInDeployment(tx, service),
       replaceAtMs: (node) => this.#nodes.replaceAtMs(node),
       downForMs: (node) => this.#nodes.downForMs(node),
       keepsLostTasks: tx.count('cluster') === 0 || isKnownToAll(tx, 'Task.isLost'),

@@ -18,7 +18,7 @@ import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import { ClusterSnapshot } from '../objects/cluster-snapshot.ts';
 import { replaceSlot } from '../orchestrator/replace-slot.ts';
 import { sharedVolumesIn } from '../volumes/sole-writer.ts';
-import { updateConfigOf } from '../tasks/service-config.ts';
+import { orderOf } from '../tasks/update-order.ts';
 import { bySuccession, slotKeyOf } from '../tasks/slot.ts';
 import { isRunning, isWanted } from '../tasks/task-state.ts';
 import type {
@@ -268,7 +268,7 @@ function beginMove(
   if (tasks.some((one) => one !== task && isWanted(one))) return false;
   const slot = { key, number: task.slot, nodeId: '', tasks };
   const step = replaceSlot(world, service, slot, {
-    order: updateConfigOf(service, false).order,
+    order: orderOf(service, false),
     message: `moved to ${snapshot.nodeName(toNodeId)} by rebalancing: ${gainDescriptions[gain]}`,
     restartCount: task.restartCount,
     movedFromNodeId: task.nodeId,

@@ -49,6 +49,7 @@ const settings = [
   'labels',
   'update',
   'rollback',
+  'automaticUpdate',
   'disruption',
   'job',
   'volumeLoss',

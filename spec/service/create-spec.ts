@@ -2,6 +2,7 @@ import { ContainerSpec, GlobalJobMode, GlobalMode } from '#proto';
 import { ReplicatedJobMode, ReplicatedMode, ServiceSpec, TaskSpec } from '#proto';
 import { parseEnvFile } from './syntax/env-file.ts';
 import { parseChoice } from '../scalars/choice.ts';
+import { allAutomatic, automaticOf, withAutomaticUpdate } from './automatic-update.ts';
 import { containerOf, editContainer, editTask } from './edit.ts';
 import { addLists, changeLists } from './settings/lists.ts';
 import { applySettings, textOf } from './settings/settings.ts';
@@ -48,7 +49,9 @@ export function createSpec(
     mode,
   });
   const filed = addEnvFiles(empty, flags, sources);
-  return addLists(applySettings(filed, flags, sources.nameOf), flags, sources.env, sources.nameOf);
+  const { env, nameOf } = sources;
+  const spec = addLists(applySettings(filed, flags, nameOf), flags, env, nameOf);
+  return withAutomaticUpdate(spec, allAutomatic, flags);
 }
 
 /** Applied before `env`, which overrides them. */
@@ -83,5 +86,5 @@ export function updateSpec(
     }));
   if (force === true)
     changed = editTask(changed, (task) => ({ ...task, forceUpdate: task.forceUpdate + 1 }));
-  return changed;
+  return withAutomaticUpdate(changed, automaticOf(spec), flags);
 }

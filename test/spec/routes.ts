@@ -161,6 +161,22 @@ test('viewers do not see the tokens in a route, and what they see cannot be writ
   }
 });
 
+test('a service with routes records the update settings that its file leaves open', async (t) => {
+  const open = async (extension: object, deploy = {}) => {
+    const web = { image: 'web', 'x-tessera': extension, deploy };
+    const { spec } = await convert({ services: { web } });
+    const automatic = Object.entries(spec.services[0]?.automaticUpdate ?? {});
+    return automatic.flatMap(([name, isOpen]) => (isOpen ? name : [])).join(' ');
+  };
+  const route = 'a.test=80';
+  const all = 'updateOrder rollbackOrder failureAction';
+  t.is(await open({ route }, { update_config: { parallelism: 2 } }), all);
+  t.is(await open({ route }, { update_config: { order: 'stop-first' } }), 'failureAction');
+  t.is(await open({ route, 'update-order': 'start-first' }), 'rollbackOrder failureAction');
+  t.is(await open({ route, 'update-failure-action': 'pause' }), 'updateOrder rollbackOrder');
+  t.is(await open({ route: 'a.test,redirect=https://b.test' }), '');
+});
+
 const kinds: Readonly<Record<string, string>> = { r: 'routers', s: 'services', m: 'middlewares' };
 
 /** Lines such as `r.web.rule=...` stand for `traefik.http.routers.web.rule=...`. */

@@ -112,8 +112,11 @@ export function mergedSpec(
     containers.map((one) =>
       one === main ? withComposeLabels(withTaskSocket(next.containers[0] ?? one, one), one) : one,
     );
+  // Docker's settings do not tell a default from a choice, so changed ones count as chosen.
+  const isChosen = !isSame([merged.update, merged.rollback], [stored.update, stored.rollback]);
   return {
     ...merged,
+    ...(isChosen && merged.automaticUpdate ? { automaticUpdate: undefined } : {}),
     task: {
       ...next,
       containers: placed(task.containers),

@@ -144,6 +144,13 @@ function notesOn(cluster: SimulatedCluster, isShown: (name: string) => boolean):
     const why = isPaused ? what : `${what}: ${reason}`;
     return `the update of ${name} ${end}, because ${why}`;
   });
+  for (const [id, reason] of cluster.gaps) {
+    const name = cluster.services.get(id)?.spec?.name ?? id;
+    if (isShown(name))
+      notes.push(
+        `there will be a gap in which ${name} has no task, because ${reason}: requests to its routes wait until the new one is ready`,
+      );
+  }
   for (const { spec, dependencyStatus } of cluster.services.values()) {
     const { waitingFor = [] } = dependencyStatus ?? {};
     if (waitingFor.length > 0 && isShown(spec?.name ?? ''))

@@ -22,6 +22,7 @@ import {
   statusWith,
 } from '../../tasks/task-state.ts';
 import { release } from './simulated-dependencies.ts';
+import { gapReason } from './simulated-gap.ts';
 import { SimulatedScheduler } from './simulated-scheduler.ts';
 import { SimulatedTasks, isAtRest, makesRoom } from './simulated-tasks.ts';
 import { SimulatedVolumes } from './simulated-volumes.ts';
@@ -144,6 +145,8 @@ export class SimulatedCluster {
   #idleCount = 0;
   /** Updates that failed, by service. */
   readonly failures = new Map<string, FailedUpdate>();
+  /** Why an update left the routes of a service without a task, by service. */
+  readonly gaps = new Map<string, string>();
   /** False when something, such as an update, was still in progress when the limits were reached. */
   isSettled = true;
 
@@ -287,6 +290,7 @@ export class SimulatedCluster {
       random: this.#random,
       node: (id) => this.nodes.get(id),
       nodes: () => this.nodes.values(),
+      tasksOfNode: (id) => this.tasks.ofNode(id),
       replaceAtMs: ({ id }) => (held.has(id) ? Infinity : 0),
       // Budgets limit how fast tasks move, not where they end up.
       budgets: { allows: () => true, take: () => undefined },
@@ -352,6 +356,11 @@ export class SimulatedCluster {
     if (change.kind === 'lost') this.#setTask({ ...task, isLost: change.isLost });
     else if (task.desiredState < change.state)
       this.#setTask({ ...task, desiredState: change.state });
+    const service = this.#services.get(serviceId);
+    if (service === undefined || !isWanted(task) || stateOf(task) !== TaskState.RUNNING) return;
+    const isShared = (name: string): boolean => this.#volumes.isShared(name);
+    const gap = gapReason(service, this.tasks.ofService(serviceId), isShared);
+    if (gap !== undefined) this.gaps.set(serviceId, gap);
   }
 
   /** The decisions of the orchestrator and the scheduler. Returns whether anything changed. */

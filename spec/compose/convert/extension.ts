@@ -115,6 +115,17 @@ export function routeSecretsOf(service: ComposeService): readonly string[] {
   }
 }
 
+/** The settings for `withAutomaticUpdate`, from `deploy` or from here. */
+export function namedUpdateSettings(service: ComposeService | undefined): Flags {
+  const own = (service?.[attribute] ?? {}) as Readonly<Record<string, unknown>>;
+  const { update_config: update, rollback_config: rollback } = service?.deploy ?? {};
+  return {
+    updateOrder: own['update-order'] ?? update?.order,
+    rollbackOrder: own['rollback-order'] ?? rollback?.order,
+    updateFailureAction: own['update-failure-action'] ?? update?.failure_action,
+  };
+}
+
 /** `pre_start` containers have the service's variables. */
 function withExpandingHooks(spec: ServiceSpec): ServiceSpec {
   if (!containerOf(spec).expandsVariables) return spec;

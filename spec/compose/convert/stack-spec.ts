@@ -2,9 +2,11 @@
 import { StackSpec } from '#proto';
 import type { ComposeProject } from '../model.ts';
 import { changeAll } from '../problem.ts';
+import { allAutomatic, withAutomaticUpdate } from '../../service/automatic-update.ts';
+import { namedUpdateSettings } from './extension.ts';
 import { withTraefikRoutes } from '../traefik/convert.ts';
 import { bindVolumesOf } from './bind-volumes.ts';
-import { stackLabels } from './context.ts';
+import { serviceName, stackLabels } from './context.ts';
 import type { Context, Sources } from './context.ts';
 import { configsOf, secretsOf } from './files.ts';
 import { checkGuests, hostKeyOf } from './guests.ts';
@@ -79,7 +81,11 @@ export function stackSpecOf(
   const base = { name: project.name, labels: stackLabels(context) };
   const plain = StackSpec.create(Object.assign(base, ...parts) as Partial<StackSpec>);
   const spec = withTraefikRoutes(context, plain);
-  return { spec, warnings: [...context.warnings] };
+  const byName = new Map(own.map(([key, service]) => [serviceName(context, key), service]));
+  const services = spec.services.map((one) =>
+    withAutomaticUpdate(one, allAutomatic, namedUpdateSettings(byName.get(one.name))),
+  );
+  return { spec: { ...spec, services }, warnings: [...context.warnings] };
 }
 
 export interface ConvertOptions

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { WebSocket, WebSocketServer } from 'ws';
 import { deferred } from '#lib';
-import { BackendProtocol } from '#proto';
+import { BackendProtocol, RoutedService } from '#proto';
 import { holdLimits } from '#agent/ingress/hold-rules';
 import { poll } from '../../_support/poll.ts';
 import { echo, post, RealProxy } from '../../_support/real-proxy.ts';
@@ -148,6 +148,14 @@ test.serial('long: requests beyond the number or the time get 503 and the reason
   t.regex(metrics, /^tessera_proxy_hold_refusals_total\{service="a",reason="full"\} 1$/m);
   t.regex(metrics, /^tessera_proxy_hold_refusals_total\{service="a",reason="timeout"\} 3$/m);
   t.like((await proxy.agent.stats()).services.get('a'), { requests: 4, errors: 4 });
+});
+
+test.serial('long: the gap of an update has a time of its own', async (t) => {
+  const proxy = await RealProxy.create(t, undefined, { ...holdLimits, waitMs: 3_600_000 });
+  proxy.autoscaledRoute('a', { host: 'a.test' });
+  proxy.services.set('a', RoutedService.create({ ...proxy.services.get('a'), holdMs: 300 }));
+  await proxy.apply();
+  t.like(await proxy.ask('http://a.test/'), { body: 'This service has not started in time\n' });
 });
 
 test.serial('long: WebSockets, gRPC and cookies pass after being held, and count', async (t) => {

@@ -80,6 +80,12 @@ function Placing({
   readonly spec: ServiceSpec;
 }): JSX.Element {
   const { parallelism = 1, order = 0, failureAction = 0 } = spec.update ?? {};
+  const { updateOrder, failureAction: isRolledBack } = spec.automaticUpdate ?? {};
+  const otherOrder = updateOrder === true ? 'start first where possible' : 'stop first';
+  const action =
+    isRolledBack === true && failureAction === 0
+      ? 'rollback'
+      : FailureActionNames[failureAction]?.toLowerCase();
   const dependencies = spec.dependsOn.map(
     ({ service: ref }) => live.services.value.get(ref)?.spec?.name ?? ref,
   );
@@ -99,7 +105,7 @@ function Placing({
         'Depends on': lines(dependencies.map((name) => <a href={paths.service(name)}>{name}</a>)),
         Constraints: lines(spec.task?.placement?.constraints.map((text) => <code>{text}</code>)),
         Schedule: spec.job?.schedule && <code>{spec.job.schedule.cron}</code>,
-        Updates: `${parallelism === 0 ? 'all at once' : `${parallelism} at a time`}, ${order === UpdateOrder.START_FIRST ? 'start' : 'stop'} first; on failure: ${FailureActionNames[failureAction]?.toLowerCase()}`,
+        Updates: `${parallelism === 0 ? 'all at once' : `${parallelism} at a time`}, ${order === UpdateOrder.START_FIRST ? 'start first' : otherOrder}; on failure: ${action}`,
         Labels: Object.keys(spec.labels).length > 0 && <Labels labels={spec.labels} />,
       }}
     />
