@@ -326,11 +326,13 @@ export class SchedulingLoop implements LeaderLoop {
     if (present !== undefined && isPending(present)) this.#state.note(present);
   }
 
-  #isAssigned(tx: ReadTransaction, { task: { id } }: Placement): boolean {
+  #isAssigned(tx: ReadTransaction, { task: { id }, nodeId }: Placement): boolean {
     const { view } = this.#state;
     const present = tx.get('task', id);
     if (present !== undefined && !isPending(present)) return true;
     view.forget(id, present);
+    // Other tasks may have been refused because of it.
+    this.#state.wake('task-left', nodeId);
     if (present !== undefined) this.#state.note(present);
     return false;
   }

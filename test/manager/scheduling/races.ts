@@ -170,3 +170,28 @@ test('a pending task that is no longer needed is shut down, even if the store re
   await world.clock.until(hasEnded, 60_000, 'the end of the old task');
   t.true(refusals < 1);
 });
+
+test('the place of a task that is stopped during its placement goes to one that waits', async (t) => {
+  const world = await twoSmallNodes();
+  await world.write((tx) => tx.remove('node', 'n2'));
+  await world.setNodeState('n1', NodeState.DOWN);
+  world.lead();
+  for (const name of ['first', 'second'])
+    await world.createService(aServiceOf(name, { task: oneCpu }));
+  await world.clock.advance(1_000);
+  const stopFirst = () =>
+    world.store.update((tx) => {
+      for (const service of [tx.get('service', 'first') ?? []].flat())
+        tx.update('service', { ...service, isStopped: true });
+      for (const task of [...tx.tasksOfService('first')])
+        tx.update('task', { ...task, desiredState: TaskState.SHUTDOWN });
+    });
+  atFirst(
+    world,
+    ({ table }) => table === 'node',
+    () => void stopFirst(),
+  );
+  await world.setNodeState('n1', NodeState.READY);
+  await world.untilRunning('second', 1, 20_000);
+  t.pass();
+});
