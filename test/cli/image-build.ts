@@ -208,7 +208,7 @@ test('errors name the cause and the service', async (t) => {
   await t.throwsAsync(buildImages(broken.cli, cycle, ['web']), { message: /web -> web/ });
 });
 
-test('buildah builds and pushes an image', async (t) => {
+test('buildah builds and pushes an image, and the same one again from unchanged files', async (t) => {
   const folder = folderOf(t);
   const storage = `[storage]\ndriver = "vfs"\ngraphroot = "${folder}/graph"\nrunroot = "${folder}/run"\n`;
   writeFileSync(join(folder, 'storage.conf'), storage);
@@ -241,5 +241,14 @@ test('buildah builds and pushes an image', async (t) => {
   t.is(images.get('web')?.digest, 'sha256:1');
   const asked = daemon.requests.filter(({ path }) => path.endsWith('FindImageLayers'));
   const layers = asked.flatMap(({ request: one }) => (one as { digests: string[] }).digests);
-  t.is(layers.length, 2);
+  t.is(layers.length, 3);
+  const imageId = (): string =>
+    spawnSync('buildah', ['images', '--quiet', 'shop-web'], {
+      env: { ...process.env, ...env },
+      encoding: 'utf8',
+    }).stdout;
+  const first = imageId();
+  await buildImages(cli, project, ['web'], { isQuiet: true });
+  t.regex(first, /^[0-9a-f]{12}$/m);
+  t.is(imageId(), first);
 });

@@ -26,7 +26,8 @@ const programs: Readonly<Record<BuilderName, readonly string[]>> = {
   'docker buildx': ['docker', 'buildx', 'build', '--load'],
   docker: ['docker', 'build'],
   podman: ['podman', 'build'],
-  buildah: ['buildah', 'build'],
+  // Unlike the others, it has no cache by default, and would give an unchanged checkout a new digest.
+  buildah: ['buildah', 'build', '--layers'],
 };
 
 /** Only BuildKit has these. */

@@ -111,7 +111,9 @@ async function buildOne(
     if (inlineFile !== undefined) await writeFile(inlineFile, build.dockerfile_inline ?? '');
     const { argv } = buildCommand({ ...request, inlineFile });
     cli.terminal.err(`Building ${request.image} with ${builder}\n`);
-    const { code, output } = await runTool(argv, cli.env, cli.signal, (text) =>
+    // The provenance that buildx adds by default has the time of the build, so each build would get a new digest.
+    const env = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1', ...cli.env };
+    const { code, output } = await runTool(argv, env, cli.signal, (text) =>
       cli.terminal.err(Buffer.from(text)),
     );
     if (code === 0) return;
