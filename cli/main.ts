@@ -47,7 +47,9 @@ async function openTo(target: Target): Promise<Connection> {
   const use = args[0] === '__complete' ? 'completion' : isAttended ? 'terminal' : 'script';
   const connection = connectTo(target, { env, signal: interrupt.signal, use, note });
   open.push(connection);
-  return connection;
+  if (use === 'completion') return connection;
+  const { repeating } = await import('#client/repeat-calls');
+  return repeating(connection, systemClock(), interrupt.signal);
 }
 
 async function openGuarded(target: Target, isChosen: boolean): Promise<Connection> {

@@ -16,10 +16,12 @@ export interface Attempt {
 
 /** Methods that change nothing. A test compares them with the managers' table. */
 export const isRead = (path: string): boolean =>
-  /\/(?:(?:Get|List)[A-Z]\w*|Watch\w*|ServiceLogs|PlanChanges|WhoAmI|CanI)$/.test(path);
+  /\/(?:(?:Get|List|Read|Find|Resolve|Check|Explain|Diagnose|Probe)[A-Z]\w*|Watch\w*|ServiceLogs|PlanChanges|Simulate|BackupCluster|WhoAmI|CanI)$/.test(
+    path,
+  );
 
 /** The manager has said that it did nothing. */
-const isRefusal = ({ code, details }: ClusterError): boolean =>
+export const isRefusal = ({ code, details }: ClusterError): boolean =>
   code === 'NO_LEADER' ||
   code === 'NOT_LEADER' ||
   code === 'NOT_MANAGER' ||

@@ -24,7 +24,7 @@ const transientCodes = new Set([
 /** Error details that mark a failed connection to tesserad, as opposed to an error that it returned. */
 export const notReached = { connection: 'failed' } as const;
 
-const isNotReached = ({ details }: ClusterError): boolean =>
+export const isNotReached = ({ details }: ClusterError): boolean =>
   details['connection'] === notReached.connection;
 
 /** Whether a retry may succeed. */

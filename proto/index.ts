@@ -86,3 +86,4 @@ export {
 export { coarseUsage, fineUsage, noSample } from './usage-steps.ts';
 export type { UsageResolution } from './usage-steps.ts';
 export { backupName, backupOwner, parseBackupName } from './backup-names.ts';
+export { isNodeAway, isNodeNotReady, nodeDisconnected, nodeNotReady } from './node-errors.ts';

@@ -1,12 +1,14 @@
-/** Restarts an image transfer if the connection or the leader is lost during it. */
-import { ClusterError, sleep } from '#lib';
-import { ControlService } from '#proto';
+/** Restarts an image transfer if the connection, the leader or a receiving node is lost during it. */
+import { ClusterError, messageOf, sleep } from '#lib';
+import { ControlService, isNodeAway } from '#proto';
 import type { ImageProgress } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '#client/connection';
 import { isLost, isTransient, reconnectDelayMs, reconnectMax } from '#client/reconnect';
 
 const repeatsMax = 3;
+/** An agent that has lost its leader notices that after some heartbeats. */
+const nodePauseMs = 2_000;
 
 export interface Transfer {
   /** The action to retry, for messages, e.g. "sending web.tar". */
@@ -28,14 +30,15 @@ export async function* retryTransfer(
       yield* run();
       return;
     } catch (error) {
-      if (!isLost(error) || cli.signal.aborted || repeats === repeatsMax) throw error;
+      const isNode = isNodeAway(error);
+      if (!(isNode || isLost(error)) || cli.signal.aborted || repeats === repeatsMax) throw error;
+      const why = isNode ? messageOf(error) : 'the connection to the leader was lost';
       if (onlyOnce !== undefined)
-        throw new ClusterError(
-          'UNAVAILABLE',
-          `the connection to the leader was lost: run the command again (${onlyOnce})`,
-          { cause: error },
-        );
-      cli.terminal.err(`tsctl: warning: the connection to the leader was lost: ${what} again\n`);
+        throw new ClusterError('UNAVAILABLE', `${why}: run the command again (${onlyOnce})`, {
+          cause: error,
+        });
+      cli.terminal.err(`tsctl: warning: ${why}: ${what} again\n`);
+      if (isNode) await sleep(cli.clock, nodePauseMs * (repeats + 1), cli.signal);
     }
     await reach(cli, connection, reconnectMax);
   }

@@ -1,6 +1,6 @@
 import { ClusterError, isErrorCode, newId, sleep } from '#lib';
 import type { Basics, Clock, Ms, Timer } from '#lib';
-import { ManagerMessage, NodeState, WorkDown, WorkRequest } from '#proto';
+import { ManagerMessage, NodeState, WorkDown, WorkRequest, nodeDisconnected } from '#proto';
 import type { CallContext, Node, WorkUp } from '#proto';
 import type { Store } from '../store/types.ts';
 import { Channel, abortWith } from './channel.ts';
@@ -118,7 +118,7 @@ export class AgentRequestRouter {
   /** Called by the dispatcher when the node is DOWN: its requests fail with UNAVAILABLE. */
   nodeLost(nodeId: string): void {
     for (const entry of this.#entries.values())
-      if (entry.nodeId === nodeId) this.#finish(entry, this.#unavailable(nodeId, 'is down'));
+      if (entry.nodeId === nodeId) this.#finish(entry, this.#unavailable(nodeId, 'is down', {}));
   }
 
   /** Aborted with NOT_LEADER when this manager loses leadership; replaced by a new signal for its next term. */
@@ -311,9 +311,13 @@ export class AgentRequestRouter {
     entry.down.end(error);
   }
 
-  #unavailable(nodeId: string, what: string): ClusterError {
+  #unavailable(
+    nodeId: string,
+    what: string,
+    details: Readonly<Record<string, string>> = nodeDisconnected,
+  ): ClusterError {
     const host = this.#options.hostOf?.(nodeId) ?? nodeId;
-    return new ClusterError('UNAVAILABLE', `node ${host} ${what}`);
+    return new ClusterError('UNAVAILABLE', `node ${host} ${what}`, { details });
   }
 }
 

@@ -1,7 +1,15 @@
 /** Local volumes and the services that mount them: when one may be removed, and its conversion to a cluster volume. */
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
-import { MountKind, NodeState, TaskState, VolumeSpec, isMissing, mountsLocalVolume } from '#proto';
+import {
+  MountKind,
+  NodeState,
+  TaskState,
+  VolumeSpec,
+  isMissing,
+  mountsLocalVolume,
+  nodeNotReady,
+} from '#proto';
 import { fillValidTemplates } from '#spec/template/task-templates';
 import type { ContainerSpec, Mount, Node, Service, ServiceSpec, Task, TaskSpec } from '#proto';
 import { findNode, findVolume } from '../objects/refs.ts';
@@ -61,6 +69,7 @@ function requireCapable(node: Node, name: string): void {
     throw new ClusterError(
       'UNAVAILABLE',
       `${has}, and is not ready: start it, or choose another with --node`,
+      { details: node.status?.state === NodeState.DOWN ? {} : nodeNotReady },
     );
   if ((node.description?.storeVersion ?? 0) < 3) throw refused(`${has}: update its tesserad first`);
 }

@@ -1,7 +1,15 @@
 /** What users ask for a volume's data: the checks and transactions of moves, adoptions, backups and restores. */
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
-import { Availability, NodeState, VolumeMove, VolumeMovePhase, heldCopy, isMissing } from '#proto';
+import {
+  Availability,
+  NodeState,
+  VolumeMove,
+  VolumeMovePhase,
+  heldCopy,
+  isMissing,
+  nodeNotReady,
+} from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import { findNode, findVolume } from '../objects/refs.ts';
@@ -42,6 +50,7 @@ export function sourceOf(tx: ReadTransaction, volume: Volume): Node {
   throw new ClusterError(
     'UNAVAILABLE',
     `the data of volume ${nameOf(volume)} is on node ${node === undefined ? volume.nodeId : hostOf(node)}, which is not ready`,
+    { details: node === undefined || node.status?.state === NodeState.DOWN ? {} : nodeNotReady },
   );
 }
 
@@ -183,5 +192,7 @@ export function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: stri
   const waiting = waitingFor(tx, volume);
   const node = open.find((one) => waiting.every((task) => acceptsTask(one, task))) ?? open[0];
   if (node !== undefined) return node;
-  throw new ClusterError('UNAVAILABLE', "no node is ready: see 'tsctl node ls'");
+  throw new ClusterError('UNAVAILABLE', "no node is ready: see 'tsctl node ls'", {
+    details: nodeNotReady,
+  });
 }

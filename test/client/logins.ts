@@ -199,5 +199,5 @@ test('only a call that certainly had no effect is repeated, and not for ever', (
   for (const code of ['OUTCOME_UNKNOWN', 'UNAVAILABLE', 'NOT_FOUND'] as const)
     t.is(step(code, true, write), 'stay', code);
   for (const [name, { path }] of Object.entries(ControlService))
-    if (isRead(path)) t.true(methods[name as keyof typeof methods].isRead, name);
+    t.is(isRead(path), methods[name as keyof typeof methods].isRead, name);
 });

@@ -1,6 +1,6 @@
 /** Sends one image request to several nodes, and merges their progress. */
 import { hasCode, messageOf } from '#lib';
-import { ImageProgress } from '#proto';
+import { ImageProgress, isNodeAway } from '#proto';
 import type { Node } from '#proto';
 import { Channel, abortWith, printable } from '../../agent-requests/index.ts';
 import type { AgentRequestKind } from '../../agent-requests/index.ts';
@@ -49,6 +49,7 @@ async function report(
   image: string,
   out: Channel<ImageProgress>,
   onImage: OnImage | undefined,
+  isAlone: boolean,
 ): Promise<void> {
   const { node, exchange } = part;
   let last: ImageProgress | undefined;
@@ -67,14 +68,15 @@ async function report(
     }
     if (!isAnyDone) await out.push({ ...(last ?? failure(node, image, '')), isDone: true });
   } catch (error) {
-    if (onImage !== undefined && hasCode(error, 'NOT_LEADER')) out.end(error);
+    const isRepeated = hasCode(error, 'NOT_LEADER') || (isAlone && isNodeAway(error));
+    if (onImage !== undefined && isRepeated) out.end(error);
     else await out.push(failure(node, image, error));
   }
 }
 
 /**
  * Pass `onImage` when the nodes receive images. With it, losing leadership throws NOT_LEADER, so that the client can
- * retry the call; without it, nodes that have not responded are reported as failed.
+ * retry the call, and so does losing the only node; without it, nodes that have not responded are reported as failed.
  */
 export async function* merged(
   parts: readonly Part[],
@@ -87,8 +89,8 @@ export async function* merged(
   out.onClose(() => {
     for (const part of parts) part.exchange?.cancel();
   });
-  void Promise.allSettled(parts.map((part) => report(part, image, out, onImage))).then(() =>
-    out.end(),
-  );
+  void Promise.allSettled(
+    parts.map((part) => report(part, image, out, onImage, parts.length === 1)),
+  ).then(() => out.end());
   yield* out;
 }

@@ -8,6 +8,7 @@ import {
   PrunedImages,
   PruneImagesResponse,
   RemoveImageResponse,
+  nodeNotReady,
 } from '#proto';
 import { WorkListImages, WorkLoadImage, WorkPullImage, WorkRemoveImage } from '#proto';
 import type { ListImagesRequest, Node, PullImageRequest, RemoveImageRequest } from '#proto';
@@ -40,6 +41,9 @@ const answerDeadlineMs = 30_000;
 const nodeRefsMax = 10_000;
 const digestsMax = 4_096;
 
+const isExpected = ({ status }: Node): boolean =>
+  status?.state === NodeState.READY || status?.state === NodeState.UNKNOWN;
+
 function targets(tx: ReadTransaction, refs: readonly string[]): readonly Node[] {
   if (refs.length > nodeRefsMax)
     throw new ClusterError('INVALID_ARGUMENT', `too many nodes: use at most ${nodeRefsMax}`);
@@ -49,7 +53,9 @@ function targets(tx: ReadTransaction, refs: readonly string[]): readonly Node[] 
   }
   const ready = [...tx.list('node')].filter((node) => node.status?.state === NodeState.READY);
   if (ready.length === 0)
-    throw new ClusterError('UNAVAILABLE', "no node is ready: see 'tsctl node ls'");
+    throw new ClusterError('UNAVAILABLE', "no node is ready: see 'tsctl node ls'", {
+      details: nodeNotReady,
+    });
   return ready;
 }
 
@@ -82,9 +88,12 @@ export function imageHandlers(options: ControlOptions): ImageHandlers {
     signal: AbortSignal,
   ): Promise<readonly Node[]> => {
     await store.readBarrier(signal);
-    const nodes = store.view((tx) => targets(tx, refs));
-    await untilConnected(options.work, options.clock, nodes);
-    return nodes;
+    // After an election, a node is ready only once it has found the new leader.
+    const expected = store.view((tx) =>
+      refs.length > 0 ? targets(tx, refs) : [...tx.list('node')].filter(isExpected),
+    );
+    await untilConnected(options.work, options.clock, expected);
+    return store.view((tx) => targets(tx, refs));
   };
   return {
     async *loadImage(request, context) {

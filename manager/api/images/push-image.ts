@@ -1,6 +1,6 @@
 /** Pushed images: uploaded to one node, from which the others pull them. */
 import { ClusterError, hasCode } from '#lib';
-import { ImageProgress, WorkLoadImage, WorkPullImage } from '#proto';
+import { ImageProgress, WorkLoadImage, WorkPullImage, nodeNotReady, isNodeAway } from '#proto';
 import type { Node } from '#proto';
 import { imageName } from '#scheduler';
 import { copyTargets, ReportedImages } from '../../images/index.ts';
@@ -50,7 +50,7 @@ export async function* pushImage(
       for await (const progress of merged(copies, image, signal, note))
         yield withoutFailure({ ...progress, image });
     } catch (error) {
-      if (!hasCode(error, 'NOT_LEADER')) throw error;
+      if (!hasCode(error, 'NOT_LEADER') && !isNodeAway(error)) throw error;
     }
   }
 }
@@ -61,6 +61,10 @@ function receiver({ nodeId, work, reportedImages }: ControlOptions, nodes: reado
   const own = able.find((node) => node.id === nodeId && diskOf(node) <= diskPercentMax);
   const chosen = own ?? able.toSorted((a, b) => diskOf(a) - diskOf(b))[0];
   if (chosen !== undefined) return chosen;
+  if (nodes.some(({ id }) => !work.isConnected(id)))
+    throw new ClusterError('UNAVAILABLE', 'no node is connected that can receive the image', {
+      details: nodeNotReady,
+    });
   throw new ClusterError(
     'UNAVAILABLE',
     "no node can distribute images: use 'tsctl image load', or upgrade the nodes",

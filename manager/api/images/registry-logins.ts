@@ -8,6 +8,8 @@ import {
   RegistryLogin,
   RegistryLoginInfo,
   WorkCheckRegistryLogin,
+  isNodeAway,
+  nodeNotReady,
 } from '#proto';
 import type { Node } from '#proto';
 import { untilConnected } from '../../agent-requests/index.ts';
@@ -113,7 +115,7 @@ async function check(
   throw new ClusterError(
     'UNAVAILABLE',
     `no node could verify the credentials (${why}): try again, or use --no-check to store them unverified`,
-    { cause: failure },
+    { cause: failure, details: failure === undefined || isNodeAway(failure) ? nodeNotReady : {} },
   );
 }
 
