@@ -13,7 +13,7 @@ import type {
 import { bundleOf, planCertificates } from './certificates.ts';
 import type { Bundle, PlannedCertificate } from './certificates.ts';
 import { gatewayRules } from './gateway-rules.ts';
-import { holdingPrefix, holdingRules, withHold } from './hold-rules.ts';
+import { holdingPrefix, holdingRules, isHolding, withHold } from './hold-rules.ts';
 import { certificateProblem, routeProblem } from './problems.ts';
 import type { ProxyState } from './proxy-port.ts';
 import {
@@ -102,6 +102,8 @@ export class Planner {
   readonly #bundles = new WeakMap<ServedCertificate, Bundle | string>();
   #routes = new WeakMap<RoutedService, readonly CompiledRoute[]>();
   #cookieKey = '';
+  /** By service: the holding backends of its last update. They stay for the requests that still wait when it ends. */
+  #holding = new Map<string, readonly BackendSpec[]>();
 
   /** `digest`: a cryptographic hash in hexadecimal. `directory`: of the proxy's files. */
   constructor(digest: (text: string) => string, directory: string) {
@@ -117,8 +119,16 @@ export class Planner {
     const problems: HostProblem[] = [];
     const specs = new Map<string, BackendSpec>();
     const claims: Claim[] = [];
+    const earlier = this.#holding;
+    this.#holding = new Map();
     for (const service of state.services) {
       const compiled = this.#routes.getOrInsertComputed(service, () => this.#compileAll(service));
+      const holding =
+        service.holdMs > 0
+          ? compiled.flatMap(({ backends }) => backends.filter(({ name }) => isHolding(name)))
+          : earlier.get(service.serviceId);
+      if (holding !== undefined) this.#holding.set(service.serviceId, holding);
+      for (const spec of holding ?? []) if (!rejected.has(spec.name)) specs.set(spec.name, spec);
       // Its requests would reach the same tasks through a shorter path.
       const unguarded = compiled.filter(
         ({ route, path }) => path === undefined && isGuarded(route),

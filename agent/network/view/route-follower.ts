@@ -62,7 +62,8 @@ export class RouteFollower {
       for (const key of added) this.#unlinked.add(key);
       this.#afterLinks(linked, () => {
         for (const key of added) this.#unlinked.delete(key);
-        if (added.some((key) => this.#endpoints.get(key)?.isServing)) this.#changed();
+        if (this.#isDirty || added.some((key) => this.#endpoints.get(key)?.isServing))
+          this.#changed();
       });
     }
     if (isChanged || message.drainingTaskIds.length > 0) this.#changed();
@@ -145,8 +146,18 @@ export class RouteFollower {
       this.#timer = undefined;
       if (this.#drained.length > 0) this.#options.onDrained?.(this.#drained.splice(0));
       const { taken, linked } = this.#fullSets;
-      if (this.#isDirty && taken > 0 && linked === taken) this.#apply();
+      if (this.#isDirty && taken > 0 && linked === taken && !this.#awaitsSuccessor()) this.#apply();
     });
+  }
+
+  /** A host that lags behind may learn at once of a new task and of the stop of the old one, which has to serve until then. */
+  #awaitsSuccessor(): boolean {
+    if (this.#toDrain.length === 0 || this.#unlinked.size === 0) return false;
+    const serving = [...this.#endpoints].filter(
+      ([, { isServing, serviceId }]) => isServing && this.#services.has(serviceId),
+    );
+    const byService = Map.groupBy(serving, ([, { serviceId }]) => serviceId);
+    return byService.values().some((own) => own.every(([key]) => this.#unlinked.has(key)));
   }
 
   #apply(): void {

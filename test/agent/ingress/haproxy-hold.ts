@@ -158,6 +158,19 @@ test.serial('long: the gap of an update has a time of its own', async (t) => {
   t.like(await proxy.ask('http://a.test/'), { body: 'This service has not started in time\n' });
 });
 
+test.serial('long: a request that still waits when the update ends reaches the task', async (t) => {
+  const proxy = await RealProxy.create(t);
+  proxy.autoscaledRoute('a', { host: 'a.test' });
+  proxy.services.set('a', RoutedService.create({ ...proxy.services.get('a'), holdMs: 20_000 }));
+  await proxy.apply();
+  const answer = proxy.ask('http://a.test/');
+  await untilLoad(proxy, 0, 1);
+  proxy.route('a', { host: 'a.test' });
+  await proxy.addTask('a', 'a1');
+  await proxy.apply();
+  t.like(await answer, { status: 200 });
+});
+
 test.serial('long: WebSockets, gRPC and cookies pass after being held, and count', async (t) => {
   const proxy = await RealProxy.create(t);
   const { httpPort, httpsPort } = proxy.host.setup;

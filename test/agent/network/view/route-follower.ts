@@ -119,3 +119,15 @@ test('a task is reported as drained after its requests, without delaying acknowl
   await world.clock.advance(10);
   t.deepEqual(world.drained, ['a']);
 });
+
+test('a task is drained only when its sole successor has its link', async (t) => {
+  const world = new World();
+  await world.send(full());
+  const links = Promise.withResolvers<void>();
+  world.links = links.promise;
+  await world.send({ endpoints: [at('a', false), at('b')], drainingTaskIds: ['a'] });
+  t.deepEqual([world.serving, world.drained], [['a'], []]);
+  links.resolve();
+  await world.clock.advance(100);
+  t.deepEqual([world.serving, world.drained], [['b'], ['a']]);
+});
