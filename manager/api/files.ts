@@ -13,6 +13,7 @@ import {
   RotateConfigResponse,
   RotateSecretResponse,
   Secret,
+  ShowSecretResponse,
   UpdateFileResponse,
 } from '#proto';
 import type { SecretSpec, Service, UpdateFileRequest } from '#proto';
@@ -35,6 +36,7 @@ type FileHandlers = Pick<
   | 'createSecret'
   | 'listSecrets'
   | 'getSecret'
+  | 'showSecret'
   | 'updateSecretLabels'
   | 'rotateSecret'
   | 'removeSecret'
@@ -150,6 +152,17 @@ export function fileHandlers(options: ControlOptions): FileHandlers {
     async getSecret({ ref }, { signal }) {
       const { file, users } = await secrets.get(ref, signal);
       return GetSecretResponse.create({ secret: redactFile(file), users });
+    },
+    async showSecret({ ref }, { signal }) {
+      const { file: secret } = await secrets.get(ref, signal);
+      // A secret is never empty: the caller's store has left out the data of another stack.
+      if (secret.data.length === 0)
+        throw new ClusterError(
+          'PERMISSION_DENIED',
+          `showing secret ${secret.spec?.name ?? ''} needs the role deployer for its stack: ask an admin of the cluster`,
+          { details: { role: 'deployer' } },
+        );
+      return ShowSecretResponse.create({ secret });
     },
     updateSecretLabels: (request) => secrets.relabel(request),
     async rotateSecret({ ref, data }) {

@@ -138,6 +138,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
 
   listSecrets: read('secret', 'list', 'viewer'),
   getSecret: read('secret', 'inspect', 'viewer'),
+  showSecret: read('secret', 'show', 'deployer', sensitive),
   createSecret: write('secret', 'create', 'deployer'),
   updateSecretLabels: write('secret', 'update', 'deployer'),
   rotateSecret: write('secret', 'rotate', 'deployer'),

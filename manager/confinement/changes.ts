@@ -102,7 +102,7 @@ function checkStack(scope: Scope, { before, after }: Change<'stack'>): void {
   else scope.requireRole(Role.DEPLOYER, name, 'changing a stack');
 }
 
-/** Tests are only stored, but whoever runs them later creates them with their own rights. */
+/** Tests and hooks are only stored, but whoever runs them later creates them with their own rights. */
 function checkRevision(scope: Scope, { before, after }: Change<'stackRevision'>): void {
   const stack = scope.tx.get('stack', ((before ?? after) as StackRevision).stackId);
   if (stack === undefined || !scope.deploys(stack.name))
@@ -115,10 +115,13 @@ function checkRevision(scope: Scope, { before, after }: Change<'stackRevision'>)
     (one) => one.number === after.number - 1,
   );
   const earlier = StackSpec.decode(previous?.spec ?? new Uint8Array(0));
-  for (const test of StackSpec.decode(after.spec).tests) {
-    const known = earlier.tests.find(({ name }) => name === test.name);
-    if (!isSameSpec(test, known)) checkSpec(scope, `test ${test.name}`, test, known, earlier.tests);
-  }
+  const next = StackSpec.decode(after.spec);
+  for (const type of ['test', 'hook'] as const)
+    for (const job of next[`${type}s`]) {
+      const others = earlier[`${type}s`];
+      const known = others.find(({ name }) => name === job.name);
+      if (!isSameSpec(job, known)) checkSpec(scope, `${type} ${job.name}`, job, known, others);
+    }
 }
 
 /** Including the fields that this version does not know. */
@@ -241,12 +244,13 @@ export function requireChangeable(scope: Scope, users: readonly Service[], actio
   }
 }
 
-/** The stack's tests that read a secret or config. */
+/** The stack's tests and hooks that read a secret or config. */
 function testsWith({ tx }: Scope, stack: string, kind: FileKind, name: string): ServiceSpec[] {
   const revision = stackRevisions(tx, tx.byName('stack', stack)?.id ?? '').at(-1);
   const isNamed = (file: FileReference): boolean =>
     [file.source, file.name].some((one) => one.toLowerCase() === name.toLowerCase());
-  return StackSpec.decode(revision?.spec ?? new Uint8Array(0)).tests.filter((test) =>
+  const { tests, hooks } = StackSpec.decode(revision?.spec ?? new Uint8Array(0));
+  return [...tests, ...hooks].filter((test) =>
     containersOf(test).some((container) => container[`${kind}s`].some(isNamed)),
   );
 }

@@ -216,7 +216,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   ),
   fields(
     proto.UpdateConfig,
-    'parallelism delayMs failureAction monitorMs maxFailureRatio order canary canaryPercent startTimeoutMs',
+    'parallelism delayMs failureAction monitorMs maxFailureRatio order canary canaryPercent startTimeoutMs partition',
   ),
   // An admin can drain a node regardless of it.
   fields(proto.DisruptionConfig, 'count percent'),

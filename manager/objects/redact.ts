@@ -70,6 +70,7 @@ export function redactStack(spec: StackSpec): StackSpec {
     ...spec,
     services: spec.services.map((one) => redactServiceSpec(one) ?? one),
     tests: spec.tests.map((one) => redactServiceSpec(one) ?? one),
+    hooks: spec.hooks.map((one) => redactServiceSpec(one) ?? one),
     secrets: spec.secrets.map((one) => ({ ...one, data: new Uint8Array(0) })),
   };
 }

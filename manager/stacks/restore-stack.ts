@@ -249,7 +249,11 @@ export function undoFirstFailure(
 }
 
 /** The latest earlier revision that was deployed successfully and differs from the current one. */
-function previousGood(tx: ReadTransaction, stack: Stack, current: StackRevision): StackRevision {
+export function previousGood(
+  tx: ReadTransaction,
+  stack: Stack,
+  current: StackRevision,
+): StackRevision {
   const { baseline } = current;
   const isUndoable = (baseline?.services.length ?? 0) + (baseline?.objects.length ?? 0) > 0;
   const found = stackRevisions(tx, stack.id).findLast(

@@ -61,6 +61,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'UpdateConfig.canaryPercent': 4,
   'UpdateStatus.canaryCounts': 4,
   'UpdateConfig.startTimeoutMs': 1,
+  'UpdateConfig.partition': 6,
   'UpdateStatus.canary': 1,
   'UpdateStatus.resumedAtMs': 1,
   'Mount.kind=CLUSTER': 1,

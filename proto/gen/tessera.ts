@@ -8058,6 +8058,86 @@ export const GetSecretResponse: MessageCodec<GetSecretResponse> = {
   },
 };
 
+export interface ShowSecretRequest {
+  readonly ref: string;
+}
+export const ShowSecretRequest: MessageCodec<ShowSecretRequest> = {
+  typeName: 'tessera.v1.ShowSecretRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ShowSecretRequest.write, m);
+  },
+  read(r, end) {
+    const m = ShowSecretRequest.create() as Mutable<ShowSecretRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ShowSecretRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ShowSecretRequest.read(r, r.len);
+  },
+};
+
+export interface ShowSecretResponse {
+  readonly secret?: Secret | undefined;
+}
+export const ShowSecretResponse: MessageCodec<ShowSecretResponse> = {
+  typeName: 'tessera.v1.ShowSecretResponse',
+  fields: [
+    { name: 'secret', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Secret as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.secret !== undefined) Secret.write(m.secret, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ShowSecretResponse.write, m);
+  },
+  read(r, end) {
+    const m = ShowSecretResponse.create() as Mutable<ShowSecretResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.secret = Secret.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ShowSecretResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ShowSecretResponse.read(r, r.len);
+  },
+};
+
 export interface RotateSecretRequest {
   readonly ref: string;
   readonly data: Uint8Array;
@@ -25582,6 +25662,7 @@ export interface UpdateConfig {
   readonly canary?: number | undefined;
   readonly startTimeoutMs?: number | undefined;
   readonly canaryPercent?: number | undefined;
+  readonly partition?: number | undefined;
 }
 export const UpdateConfig: MessageCodec<UpdateConfig> = {
   typeName: 'tessera.v1.UpdateConfig',
@@ -25595,6 +25676,7 @@ export const UpdateConfig: MessageCodec<UpdateConfig> = {
     { name: 'canary', number: 7, type: 'uint32', shape: 'one' },
     { name: 'startTimeoutMs', number: 8, type: 'uint64', shape: 'one' },
     { name: 'canaryPercent', number: 9, type: 'uint32', shape: 'one' },
+    { name: 'partition', number: 400, type: 'uint32', shape: 'one' },
   ],
   create(init) {
     return { parallelism: 0, delayMs: 0, failureAction: 0, monitorMs: 0, maxFailureRatio: 0, order: 0, ...init };
@@ -25609,6 +25691,7 @@ export const UpdateConfig: MessageCodec<UpdateConfig> = {
     if (m.canary !== undefined) w.uint32(56).uint32(m.canary);
     if (m.startTimeoutMs !== undefined) w.uint32(64).uint64(safe(m.startTimeoutMs, 'startTimeoutMs'));
     if (m.canaryPercent !== undefined) w.uint32(72).uint32(m.canaryPercent);
+    if (m.partition !== undefined) w.uint32(3200).uint32(m.partition);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25647,6 +25730,9 @@ export const UpdateConfig: MessageCodec<UpdateConfig> = {
           break;
         case 9:
           m.canaryPercent = r.uint32();
+          break;
+        case 400:
+          m.partition = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -34431,6 +34517,7 @@ export interface StackSpec {
   readonly chart?: ChartRelease | undefined;
   readonly tests: readonly ServiceSpec[];
   readonly namespace: string;
+  readonly hooks: readonly ServiceSpec[];
 }
 export const StackSpec: MessageCodec<StackSpec> = {
   typeName: 'tessera.v1.StackSpec',
@@ -34445,9 +34532,10 @@ export const StackSpec: MessageCodec<StackSpec> = {
     { name: 'chart', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => ChartRelease as MessageCodec<never> },
     { name: 'tests', number: 9, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceSpec as MessageCodec<never> },
     { name: 'namespace', number: 310, type: 'string', shape: 'one' },
+    { name: 'hooks', number: 400, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceSpec as MessageCodec<never> },
   ],
   create(init) {
-    return { name: '', labels: {}, services: [], networks: [], volumes: [], secrets: [], configs: [], tests: [], namespace: '', ...init };
+    return { name: '', labels: {}, services: [], networks: [], volumes: [], secrets: [], configs: [], tests: [], namespace: '', hooks: [], ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -34465,6 +34553,7 @@ export const StackSpec: MessageCodec<StackSpec> = {
     if (m.chart !== undefined) ChartRelease.write(m.chart, w.uint32(66).fork()).ldelim();
     for (const v of m.tests) ServiceSpec.write(v, w.uint32(74).fork()).ldelim();
     if (m.namespace !== '') w.uint32(2482).string(m.namespace);
+    for (const v of m.hooks) ServiceSpec.write(v, w.uint32(3202).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -34506,6 +34595,9 @@ export const StackSpec: MessageCodec<StackSpec> = {
           break;
         case 310:
           m.namespace = r.string();
+          break;
+        case 400:
+          m.hooks.push(ServiceSpec.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -35956,19 +36048,22 @@ export const ReadStackSecretsResponse: MessageCodec<ReadStackSecretsResponse> = 
 export interface GetStackRequest {
   readonly ref: string;
   readonly revision: number;
+  readonly isPrevious: boolean;
 }
 export const GetStackRequest: MessageCodec<GetStackRequest> = {
   typeName: 'tessera.v1.GetStackRequest',
   fields: [
     { name: 'ref', number: 1, type: 'string', shape: 'one' },
     { name: 'revision', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'isPrevious', number: 400, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { ref: '', revision: 0, ...init };
+    return { ref: '', revision: 0, isPrevious: false, ...init };
   },
   write(m, w) {
     if (m.ref !== '') w.uint32(10).string(m.ref);
     if (m.revision !== 0) w.uint32(16).uint32(m.revision);
+    if (m.isPrevious !== false) w.uint32(3200).bool(m.isPrevious);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35986,6 +36081,9 @@ export const GetStackRequest: MessageCodec<GetStackRequest> = {
           break;
         case 2:
           m.revision = r.uint32();
+          break;
+        case 400:
+          m.isPrevious = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -38053,6 +38151,7 @@ export const ControlService = {
   renewCertificate: method('/tessera.v1.Control/RenewCertificate', false, false, RetryCertificateRequest, RetryCertificateResponse),
   listSecrets: method('/tessera.v1.Control/ListSecrets', false, false, ListSecretsRequest, ListSecretsResponse),
   getSecret: method('/tessera.v1.Control/GetSecret', false, false, GetSecretRequest, GetSecretResponse),
+  showSecret: method('/tessera.v1.Control/ShowSecret', false, false, ShowSecretRequest, ShowSecretResponse),
   rotateSecret: method('/tessera.v1.Control/RotateSecret', false, false, RotateSecretRequest, RotateSecretResponse),
   updateSecretLabels: method('/tessera.v1.Control/UpdateSecretLabels', false, false, UpdateFileRequest, UpdateFileResponse),
   removeSecret: method('/tessera.v1.Control/RemoveSecret', false, false, RemoveSecretRequest, RemoveSecretResponse),

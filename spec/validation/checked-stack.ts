@@ -78,6 +78,7 @@ export function checkedStack(given: StackSpec | undefined): StackSpec {
   validateLabels('spec.labels', '--label', labels);
   requireCount('spec.services', 'services per stack', services, limits.stackServicesMax);
   requireCount('spec.tests', 'tests per stack', tests, limits.stackServicesMax);
+  requireCount('spec.hooks', 'hooks per stack', spec.hooks, limits.stackServicesMax);
   for (const [type, list] of Object.entries({ networks, volumes, secrets, configs }))
     requireCount(`spec.${type}`, `${type} per stack`, list, limits.stackObjectsMax);
   requireUnredacted('spec.chart', [chart?.values ?? '']);
@@ -108,6 +109,7 @@ export function checkedStack(given: StackSpec | undefined): StackSpec {
     ...spec,
     services: checkedParts(name, 'service', services, checkedServiceSpec),
     tests: checkedParts(name, 'test', tests, checkedServiceSpec),
+    hooks: checkedParts(name, 'hook', spec.hooks, checkedServiceSpec),
     networks: checkedParts(name, 'network', networks, checkedNetworkSpec),
     volumes: checkedParts(name, 'volume', volumes, checkedVolumeSpec),
     secrets: filesOf('secret', secrets),

@@ -101,6 +101,7 @@ export function everyMethod(
     getNetwork: ['viewer', { ref: network }],
     listSecrets: ['viewer', {}],
     getSecret: ['viewer', { ref: secret }],
+    showSecret: ['deployer', { ref: secret }],
     listConfigs: ['viewer', {}],
     getConfig: ['viewer', { ref: config }],
     listVolumes: ['viewer', {}],

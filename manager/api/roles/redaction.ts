@@ -146,6 +146,7 @@ export const withoutValues = {
         ...spec,
         services: spec.services.map(specWithoutValues),
         tests: spec.tests.map(specWithoutValues),
+        hooks: spec.hooks.map(specWithoutValues),
         volumes: spec.volumes.map(redactVolumeSpec),
         chart: redactChart(spec.chart),
       }),

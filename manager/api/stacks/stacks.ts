@@ -42,6 +42,7 @@ import { findStack } from '../../objects/refs.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
 import { lostGuardWarnings } from '../../services/lost-guards.ts';
 import { serviceWarnings } from '../../services/service-warnings.ts';
+import { previousGood } from '../../stacks/restore-stack.ts';
 import { requestRemoval, rollBackStack } from '../../stacks/stack-requests.ts';
 
 type StackHandlers = Pick<
@@ -199,11 +200,12 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       return ListStacksResponse.create({ stacks, services, nextAfterId });
     },
 
-    async getStack({ ref, revision: number }, { signal }) {
+    async getStack({ ref, revision: number, isPrevious }, { signal }) {
       await store.readBarrier(signal);
       return store.view((tx) => {
         const stack = findStack(tx, ref);
-        const revision = findStackRevision(tx, stack, number || stack.revision);
+        const given = findStackRevision(tx, stack, number || stack.revision);
+        const revision = isPrevious ? previousGood(tx, stack, given) : given;
         const spec = redactStack(contentOf(tx, revision));
         return GetStackResponse.create({ stack, spec, revision: infoOf(revision, stack) });
       });

@@ -160,6 +160,7 @@ function validateUpdateConfig(kind: 'update' | 'rollback', config: UpdateConfig)
   requireDuration(`${at}.delay_ms`, `--${kind}-delay`, config.delayMs, 0, durationMsMax);
   requireDuration(`${at}.monitor_ms`, `--${kind}-monitor`, config.monitorMs, 0, durationMsMax);
   requireRange(`${at}.canary`, `--${kind}-canary`, config.canary ?? 0, 0, replicasMax);
+  requireRange(`${at}.partition`, 'the partition', config.partition ?? 0, 0, replicasMax);
   const startMs = config.startTimeoutMs ?? 0;
   requireDuration(`${at}.start_timeout_ms`, `--${kind}-start-timeout`, startMs, 0, durationMsMax);
   const action = config.failureAction;

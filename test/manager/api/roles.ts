@@ -343,7 +343,7 @@ test('what a viewer has read cannot be written back, not even by root', async (t
   const viewer = await as(aGrant(VIEWER));
   const { service } = await control.getService({ ref: 'shop_web' }, viewer);
   const { spec: stack = StackSpec.create() } = await control.getStack(
-    { ref: 'shop', revision: 0 },
+    { ref: 'shop', revision: 0, isPrevious: false },
     viewer,
   );
   const { config } = await control.getConfig({ ref: 'shop_conf' }, viewer);

@@ -84,6 +84,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   createSecret: { spec: { name: 'db' }, data: Buffer.from(secret) },
   listSecrets: {},
   getSecret: { ref: 'db' },
+  showSecret: undefined,
   updateSecretLabels: { ref: 'db', expectedData: Buffer.from(secret) },
   rotateSecret: { ref: 'db', data: Buffer.from(secret) },
   createConfig: { spec: { name: 'app' }, data: Buffer.from('text') },

@@ -544,11 +544,21 @@ test('a plan is checked when it is made, and again for whoever applies it', asyn
   await onlyWithHost(t, world, 'applyPlan', { sealed });
 });
 
-test("a chart's tests are checked when they are stored, and protect their files", async (t) => {
+for (const jobs of ['tests', 'hooks'])
+  test(`a chart's ${jobs} are checked when they are stored, and protect their files`, async (t) => {
+    const world = await TwoStacks.make();
+    const spec = { ...aWholeStack('a', []), [jobs]: [aStackService('a_test', ...agent)] };
+    await onlyWithHost(t, world, 'deployStack', { spec });
+    await onlyWithHost(t, world, 'rotateConfig', { ref: 'a_conf', data });
+  });
+
+test("a deployer is shown the secrets of its own stack, but not another's, even if it is shared", async (t) => {
   const world = await TwoStacks.make();
-  const spec = { ...aWholeStack('a', []), tests: [aStackService('a_test', ...agent)] };
-  await onlyWithHost(t, world, 'deployStack', { spec });
-  await onlyWithHost(t, world, 'rotateConfig', { ref: 'a_conf', data });
+  await world.deployed(world.ann);
+  t.is(await world.ask(world.ann, 'showSecret', { ref: 'a_key' }), 'accepted');
+  t.regex(await world.ask(world.ann, 'showSecret', { ref: 'b_key' }), hidden);
+  await relabel(world, 'secret' as 'network', 'b_key', sharedWith('a'));
+  t.regex(await world.ask(world.ann, 'showSecret', { ref: 'b_key' }), needsRole);
 });
 
 test('while the leader could restore a privileged service, its stack needs the host permission', async (t) => {
