@@ -6,7 +6,7 @@ import type { ReleaseState } from '#spec/chart/kubernetes-release';
 import { appliedLabel, namespaceLabel } from '#spec/namespace';
 import { stackLabel } from '#spec/stack-label';
 import type { Connection } from '../connection.ts';
-import { listFiles, listVolumes } from '../lists.ts';
+import { listFiles, listServices, listVolumes } from '../lists.ts';
 import { unlessMissing } from './deployed-stack.ts';
 
 /** Older managers would store network policies without enforcing them. */
@@ -47,11 +47,12 @@ export async function readNamespace(
     !(appliedLabel in labels) &&
     (labels[stackLabel] === stack ||
       (labels[namespaceLabel] ?? labels[stackLabel] ?? namespace) === namespace);
-  const [own, secrets, configs, volumes] = await Promise.all([
+  const [own, secrets, configs, volumes, { services }] = await Promise.all([
     readSecrets(connection, place),
     listFiles(connection, 'secret'),
     listFiles(connection, 'config'),
     listVolumes(connection),
+    listServices(connection),
   ]);
   const read: StackSecret[] = [];
   const ownConfigs = configs.filter(({ spec }) => spec?.labels[stackLabel] === stack);
@@ -63,6 +64,7 @@ export async function readNamespace(
     secrets: own,
     configs: read,
     existing: {
+      services: services.filter((one) => !one.isRemoving && one.spec?.labels[stackLabel] === stack),
       secrets: secrets.flatMap(({ spec }) => spec ?? []).filter(isOffered),
       configs: configs.flatMap(({ spec }) => spec ?? []).filter(isOffered),
       volumes: volumes

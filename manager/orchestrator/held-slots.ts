@@ -1,14 +1,15 @@
 /**
  * While an update is paused, waits for other services, or has only replaced its canary tasks, the other slots keep the
- * version of their tasks.
+ * version of their tasks. So do the slots of a partition.
  */
 import { CanaryState, UpdateState } from '#proto';
 import type { Service, Task } from '#proto';
 import { isWaiting } from '../tasks/dependencies.ts';
+import { isPartitioned } from '../tasks/partition.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
 import type { TaskComparer } from '../tasks/task-comparer.ts';
-import { isWanted } from '../tasks/task-state.ts';
+import { isRunning, isWanted } from '../tasks/task-state.ts';
 import { isUpdatePaused, updateStateOf } from '../tasks/update-state.ts';
 
 /** Slots that may get the new spec before the update waits for its promotion; Infinity = all. */
@@ -40,12 +41,20 @@ function beforeUpdate(service: Service): Service {
   return asOf(service, { spec, specVersion: specVersion - 1, imageDigests, labels });
 }
 
+/** Whether the partition keeps updates from the slot. A rollback repairs the slots that the failed update has broken. */
+export const isHeld = (service: Service, slot: Slot): boolean =>
+  isPartitioned(service, slot.number) &&
+  (updateStateOf(service) !== UpdateState.ROLLBACK_STARTED ||
+    membersOf(slot).some(
+      (task) => isRunning(task) && isWanted(task) && task.specVersion !== service.specVersion,
+    ));
+
 /** The version of the service that new tasks are created from, by slot. */
 export interface Versions {
   /** To restart the slot. */
   of(slot: Slot): Service;
   /** For additional slots. */
-  forNew(): Service;
+  forNew(slot: number): Service;
 }
 
 export function versionsOf(
@@ -53,13 +62,15 @@ export function versionsOf(
   slots: readonly Slot[],
   comparer: TaskComparer,
 ): Versions {
-  if (!isUpdatePaused(service) && !isWaiting(service) && canaryMaxOf(service) === Infinity)
-    return { of: () => service, forNew: () => service };
+  const isEveryHeld =
+    isUpdatePaused(service) || isWaiting(service) || canaryMaxOf(service) !== Infinity;
   const of = (slot: Slot): Service => {
+    if (!isEveryHeld && !isHeld(service, slot)) return service;
     const last = membersOf(slot).at(-1);
     return last !== undefined && comparer.isOutdated(last) ? asOf(service, last) : service;
   };
-  const forNew = (): Service => {
+  const forNew = (number: number): Service => {
+    if (!isEveryHeld && !isPartitioned(service, number)) return service;
     if (slots.length === 0) return beforeUpdate(service);
     for (const slot of slots) {
       const old = membersOf(slot).find((task) => isWanted(task) && comparer.isOutdated(task));

@@ -5,7 +5,7 @@ import { divideGlobal, judgeGlobal } from './global.ts';
 import { newTask, runNow } from './new-task.ts';
 import { planJob } from './plan-job.ts';
 import { openSlots } from './open-slots.ts';
-import { versionsOf } from './held-slots.ts';
+import { isHeld, versionsOf } from './held-slots.ts';
 import type { Versions } from './held-slots.ts';
 import { emptyPlan, never, stepOf } from './plan.ts';
 import type { Plan, PlanContext, ServicePlan, SlotQuota, SlotRecheck, Step } from './plan.ts';
@@ -17,6 +17,7 @@ import { divideReplicated } from './replicated.ts';
 import { isWaiting } from '../tasks/dependencies.ts';
 import { isHalted } from '../tasks/halted.ts';
 import { isJob } from '../tasks/job-config.ts';
+import { isPartitioned } from '../tasks/partition.ts';
 import { isGlobal, isOrdered, replicasOf } from '../tasks/service-config.ts';
 import { isFilled, membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
@@ -157,11 +158,15 @@ function openMissingSlots(
   quota: SlotQuota,
   versions: Versions,
 ): readonly Step[] {
-  if (places.length === 0) return [];
-  const version = versions.forNew();
-  return isWaiting(service) && version === service
-    ? []
-    : openSlots(context, service, places, quota, version);
+  const [first] = places;
+  if (first === undefined) return [];
+  const version = versions.forNew(first.number);
+  if (isWaiting(service) && version === service) return [];
+  // The slots beyond a partition follow in the next plan.
+  const alike = isPartitioned(service, first.number)
+    ? places.filter(({ number }) => isPartitioned(service, number))
+    : places;
+  return openSlots(context, service, alike, quota, version);
 }
 
 /** Stops the tasks of a slot that should be empty now. */
@@ -216,7 +221,10 @@ export function planOneSlot(context: PlanContext, service: Service, slot: Slot):
     if (divided.kept.length === 0) return planGlobalRest(service, divided);
     mayCreate = divided.kept.every((kept) => kept.mayCreate);
   }
-  const plan = planSlot(context, service, slot, mayCreate);
+  const version = isHeld(service, slot)
+    ? versionsOf(service, [slot], new TaskComparer(service, (id) => context.node(id))).of(slot)
+    : service;
+  const plan = planSlot(context, version, slot, mayCreate);
   const { changes } = plan;
   return {
     steps: changes.length === 0 ? [] : [stepOf(service, changes)],

@@ -8,8 +8,9 @@ import type { Ms } from '#lib';
 import { CanaryState, FailureAction, NodeState, TaskState, UpdateState } from '#proto';
 import { UpdateStatus } from '#proto';
 import type { CanaryCounts, Service, ServiceSpec, Task, UpdateConfig } from '#proto';
+import { kindLabel } from '#spec/namespace';
 import { canaryText } from '#spec/service/canary-text';
-import { canaryMaxOf } from './held-slots.ts';
+import { canaryMaxOf, isHeld } from './held-slots.ts';
 import { emptyPlan, never, stepOf } from './plan.ts';
 import type { Change, Plan, Step, PlanContext } from './plan.ts';
 import { desire } from './plan-slot.ts';
@@ -139,9 +140,9 @@ function planWaiting(context: PlanContext, input: UpdateInput, config: UpdateCon
 }
 
 /** Whether any slot is outdated: a fast check without allocations that settles most plans. */
-function isAnyOutdated({ slots, comparer }: UpdateInput): boolean {
+function isAnyOutdated({ service, slots, comparer }: UpdateInput): boolean {
   for (const slot of slots) {
-    if (!isOneOutdated(slot.tasks, comparer)) continue;
+    if (!isOneOutdated(slot.tasks, comparer) || isHeld(service, slot)) continue;
     const members = membersOf(slot);
     const wanted = members.filter(isWanted);
     const newest = members[members.length - 1];
@@ -175,6 +176,7 @@ function measure(context: PlanContext, input: UpdateInput, config: UpdateConfig)
     watchedAtMs: 0,
   };
   for (const slot of input.slots) {
+    if (isHeld(input.service, slot)) continue;
     const one = classify(context, input.service, slot, input.comparer, config);
     const isBusy = input.busy.has(slot);
     if (isBusy) progress.underWayCount++;
@@ -226,12 +228,14 @@ function begin(
   const ready = progress.outdated.filter(
     (one) => one.retryAtMs <= context.nowMs && one.giveUp.length === 0 && input.mayCreate(one.slot),
   );
+  // A bad version must not reach the first pod of a StatefulSet, which is usually the primary.
+  const direction = input.service.spec?.labels[kindLabel] === 'StatefulSet' ? -1 : 1;
   // First slots without a running task, then those of an unfinished update. Deterministic: change plans name nodes.
   ready.sort(
     (a, b) =>
       Number(a.isServing) - Number(b.isServing) ||
       versionIn(b.slot) - versionIn(a.slot) ||
-      a.slot.number - b.slot.number ||
+      direction * (a.slot.number - b.slot.number) ||
       (a.slot.nodeId < b.slot.nodeId ? -1 : 1),
   );
   const room = Math.max(0, width - progress.underWayCount);

@@ -2,6 +2,7 @@
 import type { Ms } from '#lib';
 import { RestartCondition, TaskState, fullDelayMs } from '#proto';
 import type { ContainerSpec, Service, Task, UpdateConfig } from '#proto';
+import { kindLabel } from '#spec/namespace';
 import { never } from './plan.ts';
 import type { PlanContext } from './plan.ts';
 import { ranSinceMs } from './restart.ts';
@@ -76,6 +77,8 @@ export function lateAtMs(
     const endsAtMs = members.filter(isStopped).map(changedAtMs);
     return Math.max(since, changedAtMs(task), ...endsAtMs) + placeTimeoutMs;
   }
+  // Kubernetes never stops a pod because it is slow, and it may be migrating its data.
+  if (!config.startTimeoutMs && kindLabel in task.labels) return never;
   const timeoutMs = config.startTimeoutMs || startTimeoutMs;
   if (stateOf(task) < TaskState.STARTING) return since + Math.max(timeoutMs, prepareTimeoutMs);
   const periods = (task.spec?.containers ?? []).map(allowedStartMs);

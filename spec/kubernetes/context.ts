@@ -1,5 +1,5 @@
 /** What all steps of converting manifests share. */
-import type { Protocol, ServiceSpec, StackConfig, StackSecret, VolumeSpec } from '#proto';
+import type { Protocol, Service, ServiceSpec, StackConfig, StackSecret, VolumeSpec } from '#proto';
 import type { Field } from './read/field.ts';
 
 export interface KubernetesObject {
@@ -19,7 +19,13 @@ interface Labelled {
 }
 
 /** What the cluster has, and manifests may refer to without containing it. */
-export type Existing = Readonly<Record<'secrets' | 'configs' | 'volumes', readonly Labelled[]>>;
+export interface Existing {
+  readonly secrets: readonly Labelled[];
+  readonly configs: readonly Labelled[];
+  readonly volumes: readonly Labelled[];
+  /** The stack's own, as they run now. A field that a manifest omits keeps its value. */
+  readonly services?: readonly Service[];
+}
 
 export interface Context {
   readonly stack: string;

@@ -12,6 +12,7 @@ import type { ImageIndex } from '#scheduler';
 import { explain, hints } from '#scheduler';
 import type { ReadTransaction, StoreEvent } from '../../store/types.ts';
 import { bySuccession, slotKeyOf } from '../../tasks/slot.ts';
+import { isPartitioned } from '../../tasks/partition.ts';
 import { TaskComparer } from '../../tasks/task-comparer.ts';
 import { isStopped, isWanted, stateOf } from '../../tasks/task-state.ts';
 import { hintMessage } from '../explain/index.ts';
@@ -237,6 +238,7 @@ function isOutdated(cluster: SimulatedCluster, task: Task): boolean {
   const service = cluster.services.get(task.serviceId);
   return (
     service !== undefined &&
+    !isPartitioned(service, task.slot) &&
     new TaskComparer(service, (id) => cluster.nodes.get(id)).isOutdated(task)
   );
 }

@@ -47,7 +47,7 @@ export function convertWorkloads(context: Context): ConvertedWorkloads {
   const [data, claims] = [new DataObjects(context), new Claims(context)];
   const outlines = context
     .all(...workloadKinds)
-    .flatMap((object) => context.attempt(object, () => outlineOf(object, claims)) ?? []);
+    .flatMap((object) => context.attempt(object, () => outlineOf(context, object, claims)) ?? []);
   const shared = { context, data, claims, allLabels: outlines.map(({ labels }) => labels) };
   let workloads: readonly Workload[] = outlines.flatMap(
     (outline) => context.attempt(outline.object, () => workloadOf(outline, shared)) ?? [],

@@ -11,9 +11,10 @@ import type { ServiceSpec, TaskSpec } from '#proto';
 import { limits } from '../../limits.ts';
 import { hookLabel } from '../../namespace.ts';
 import { scheduleProblem } from '../../validation/index.ts';
-import type { KubernetesObject } from '../context.ts';
+import type { Context, KubernetesObject } from '../context.ts';
 import { millisecondsOf } from '../pod/scope.ts';
 import type { Field } from '../read/field.ts';
+import { isSuspendedIn } from './live-values.ts';
 
 /** Kubernetes' back-off. With a shorter one, a job that waits for its database would use up its attempts too soon. */
 const backoff = RestartPolicy.create({
@@ -27,7 +28,8 @@ const jobMode = (completions: number, maxConcurrent: number): ServiceSpec['mode'
   replicatedJob: ReplicatedJobMode.create({ completions, maxConcurrent }),
 });
 
-function scheduleOf(spec: Field): JobSchedule {
+function scheduleOf(context: Context, cronJob: KubernetesObject): JobSchedule {
+  const spec = cronJob.root.get('spec');
   const field = spec.get('schedule');
   const [, zone, cron = ''] =
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(field.required().trim()) ?? [];
@@ -41,7 +43,7 @@ function scheduleOf(spec: Field): JobSchedule {
     timezone: spec.get('timeZone').text() || (zone ?? ''),
     concurrency: { Allow: ALLOW, Forbid: FORBID, Replace: REPLACE }[policy],
     startingDeadlineMs: lateMs === undefined ? 0 : Math.max(1_000, lateMs),
-    isSuspended: spec.get('suspend').boolean() === true,
+    isSuspended: isSuspendedIn(context, cronJob),
     completedRunsKept: kept('successfulJobsHistoryLimit', 3),
     failedRunsKept: kept('failedJobsHistoryLimit', 1),
   });
@@ -53,6 +55,7 @@ function scheduleOf(spec: Field): JobSchedule {
 
 /** `spec`: that of the Job, or of a CronJob's template. */
 export function jobOf(
+  context: Context,
   object: KubernetesObject,
   spec: Field,
   pod: Field,
@@ -70,7 +73,7 @@ export function jobOf(
     deadlineMs: millisecondsOf(spec.get('activeDeadlineSeconds'), 1) ?? 0,
     // Whoever runs a hook has to see its result.
     ttlMs: hookLabel in object.annotations ? undefined : ttlMs,
-    schedule: object.kind === 'CronJob' ? scheduleOf(object.root.get('spec')) : undefined,
+    schedule: object.kind === 'CronJob' ? scheduleOf(context, object) : undefined,
   });
   const mode = jobMode(held === undefined ? completions : 0, parallelism);
   return { mode, job, task: { ...task, restart: backoff } };

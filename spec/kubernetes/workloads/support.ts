@@ -67,7 +67,9 @@ export const workloadTables: SupportTables = {
     'spec.strategy': translated(
       'start-first, unless the pods write to a volume of their own or use ports of the host',
     ),
-    'spec.progressDeadlineSeconds': translated('the start timeout of an update'),
+    'spec.progressDeadlineSeconds': translated(
+      'the start timeout of an update, after which the deployment is rolled back; the default is none',
+    ),
     'spec.paused': refused("pause an update with 'tsctl service update --pause'", 'false'),
   },
   ReplicaSet: replicated,
@@ -86,8 +88,8 @@ export const workloadTables: SupportTables = {
     'spec.volumeClaimTemplates[].status': idle(),
     'spec.persistentVolumeClaimRetentionPolicy.whenDeleted': neverDeleted,
     'spec.persistentVolumeClaimRetentionPolicy.whenScaled': neverDeleted,
-    'spec.updateStrategy': translated('a rolling update, also for `OnDelete`'),
-    'spec.updateStrategy.rollingUpdate.partition': refused('an update replaces all pods', '0'),
+    'spec.updateStrategy': translated('a rolling update from the last pod, also for `OnDelete`'),
+    'spec.updateStrategy.rollingUpdate.partition': yes,
     'spec.ordinals.start': refused('pods are counted from 0', '0'),
   },
   DaemonSet: {

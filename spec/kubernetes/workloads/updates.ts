@@ -1,5 +1,6 @@
 /** The update strategies of Deployments, StatefulSets and DaemonSets. */
 import { UpdateConfig, UpdateOrder, writtenMountsOf } from '#proto';
+import { limits } from '../../limits.ts';
 import { millisecondsOf } from '../pod/scope.ts';
 import type { ConvertedPod } from '../pod/task.ts';
 import type { Field } from '../read/field.ts';
@@ -18,7 +19,7 @@ export function shareOf(field: Field): Share | undefined {
 export const countOf = (share: Share, replicas: number, round = Math.ceil): number =>
   'count' in share ? share.count : round((share.percent * replicas) / 100);
 
-type Pace = Pick<UpdateConfig, 'order' | 'parallelism'>;
+type Pace = Pick<UpdateConfig, 'order' | 'parallelism' | 'partition'>;
 
 /** `surge` and `unavailable`: how many pods more and fewer than wanted there may be. */
 function paceOf({ task, hostPorts }: ConvertedPod, surge: number, unavailable: number): Pace {
@@ -52,7 +53,11 @@ function setPace(kind: string, strategy: Field, pod: ConvertedPod, replicas: num
     );
   const unavailable = countOf(shareOf(rolling.get('maxUnavailable')) ?? { count: 1 }, replicas);
   const surge = kind === 'DaemonSet' ? shareOf(rolling.get('maxSurge')) : undefined;
-  return paceOf(pod, countOf(surge ?? { count: 0 }, replicas), unavailable);
+  const held = kind === 'StatefulSet' ? rolling.get('partition').integer() : undefined;
+  return {
+    ...paceOf(pod, countOf(surge ?? { count: 0 }, replicas), unavailable),
+    partition: held ? Math.min(held, limits.replicasMax) : undefined,
+  };
 }
 
 /** `replicas`: what percentages refer to. */
@@ -71,8 +76,7 @@ export function updateOf(
       : deploymentPace(spec.get('strategy'), pod, count)),
     delayMs: readyMs,
     monitorMs: Math.max(5_000, readyMs),
-    // Ten minutes are the default of both, and the highest number stands for no limit.
-    startTimeoutMs:
-      deadlineMs === 600_000 ? undefined : deadlineMs && Math.min(deadlineMs, 86_400_000),
+    // The highest number stands for no limit.
+    startTimeoutMs: deadlineMs !== undefined && deadlineMs <= 86_400_000 ? deadlineMs : undefined,
   });
 }

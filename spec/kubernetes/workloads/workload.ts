@@ -14,6 +14,7 @@ import type { Claim, Claims } from '../storage/claims.ts';
 import { partLabels, shortened } from '../storage/part-names.ts';
 import type { Labels } from '../storage/part-names.ts';
 import { jobOf, singlePodOf } from './jobs.ts';
+import { replicasIn } from './live-values.ts';
 import { updateOf } from './updates.ts';
 
 /** Of objects with the same name, the one whose kind is listed first gives it to its service. */
@@ -28,11 +29,11 @@ export interface Outline extends Pick<PodScope, 'object' | 'pod' | 'labels' | 'a
   readonly spec: Field;
   /** Of a StatefulSet, by the name of their template. */
   readonly ownClaims: ReadonlyMap<string, Claim>;
+  /** 1 for kinds without replicas. */
+  readonly replicas: number;
 }
 
 const isJob = (kind: string): boolean => kind === 'Job' || kind === 'CronJob';
-const replicasOf = (spec: Field): number =>
-  spec.get('replicas').integer(0, limits.replicasMax) ?? 1;
 
 /** Kubernetes adds them to the template of a Job; all but the name differ each time that it is created. */
 function jobLabels(name: string, given: Labels): Labels {
@@ -42,19 +43,20 @@ function jobLabels(name: string, given: Labels): Labels {
   return { ...Object.fromEntries(own), 'job-name': name, 'batch.kubernetes.io/job-name': name };
 }
 
-export function outlineOf(object: KubernetesObject, claims: Claims): Outline {
+export function outlineOf(context: Context, object: KubernetesObject, claims: Claims): Outline {
   const { kind, root, name } = object;
   const ownClaims = new Map<string, Claim>();
   const spec = kind === 'CronJob' ? root.get('spec', 'jobTemplate', 'spec') : root.get('spec');
   if (kind === 'Pod') {
     const { labels, annotations } = object;
-    return { object, spec, pod: spec.as('pod'), labels, annotations, ownClaims };
+    return { object, spec, pod: spec.as('pod'), labels, annotations, ownClaims, replicas: 1 };
   }
   if (isJob(kind)) spec.as('job');
+  const replicas = isJob(kind) || kind === 'DaemonSet' ? 1 : replicasIn(context, object);
   for (const template of kind === 'StatefulSet' ? spec.get('volumeClaimTemplates').items() : [])
     ownClaims.set(
       template.get('metadata', 'name').required(),
-      claims.addTemplate(object, template, replicasOf(spec)),
+      claims.addTemplate(object, template, replicas),
     );
   const metadata = spec.get('template', 'metadata');
   const [labels, annotations] = [
@@ -70,6 +72,7 @@ export function outlineOf(object: KubernetesObject, claims: Claims): Outline {
     labels: kind === 'Job' ? jobLabels(name, labels) : labels,
     annotations,
     ownClaims,
+    replicas,
   };
 }
 
@@ -96,13 +99,16 @@ function identityOf({ spec, ownClaims }: Outline, { task }: ConvertedPod): Parti
   };
 }
 
-function settingsOf(outline: Outline, converted: ConvertedPod): Partial<ServiceSpec> {
-  const { object, spec, pod } = outline;
+function settingsOf(
+  context: Context,
+  outline: Outline,
+  converted: ConvertedPod,
+): Partial<ServiceSpec> {
+  const { object, spec, pod, replicas } = outline;
   const { kind } = object;
   if (kind === 'Pod') return singlePodOf(object, pod, converted.task);
-  if (isJob(kind)) return jobOf(object, spec, pod, converted.task);
+  if (isJob(kind)) return jobOf(context, object, spec, pod, converted.task);
   pod.get('restartPolicy').choice(['Always']);
-  const replicas = kind === 'DaemonSet' ? 1 : replicasOf(spec);
   const update = updateOf(kind, spec, converted, replicas);
   return {
     task: converted.task,
@@ -145,7 +151,7 @@ export function workloadOf(
     name: serviceNameOf(shared.context, object),
     labels: partLabels(shared.context, name, { ...labels, ...digest, [kindLabel]: kind }),
     endpoint: hostPorts.length === 0 ? undefined : EndpointSpec.create({ ports: hostPorts }),
-    ...settingsOf(outline, converted),
+    ...settingsOf(shared.context, outline, converted),
   });
   return { object, service, pod, podLabels: labels, ports, subdomain };
 }

@@ -16,6 +16,7 @@ import {
 import type { Service, ServiceSpec, Task } from '#proto';
 import { withSpec } from '#manager/services/next-service';
 import { pausedStatus, resumedStatus } from '#manager/services/update-status';
+import { kindLabel } from '#spec/namespace';
 import { aServiceOf, OrchestrationWorld } from '#test/_support/orchestration';
 
 const taskOf = (image: string): TaskSpec =>
@@ -249,3 +250,56 @@ for (const [name, order] of Object.entries(UpdateOrder)) {
       else t.is(world.tasks('web').filter(({ desiredState }) => desiredState <= 512).length, 3);
     });
 }
+
+const ofKind = (kind: string): Partial<ServiceSpec> => ({ labels: { [kindLabel]: kind } });
+
+/** The images of the running tasks, in the order of their slots. */
+const bySlot = (world: OrchestrationWorld): string =>
+  world
+    .running('web')
+    .toSorted((a, b) => a.slot - b.slot)
+    .map(imageOf)
+    .join(' ');
+
+test('a bad version of a StatefulSet reaches only its last pod, however long that takes to start', async (t) => {
+  const world = await started(3, { order: UpdateOrder.STOP_FIRST });
+  world.agents.fate = hanging;
+  await change(world, { task: taskOf('hangs'), ...ofKind('StatefulSet') });
+  await world.clock.advance(2 * 3_600_000);
+  t.deepEqual(
+    world
+      .running('web')
+      .map(({ slot }) => slot)
+      .toSorted((a, b) => a - b),
+    [1, 2],
+  );
+  t.is(statusOf(world)?.state, UpdateState.UPDATING);
+});
+
+test('the slots of a partition keep their version, also when they restart or are added', async (t) => {
+  const world = await started(2, { partition: 3 });
+  const expect = async (images: string): Promise<void> => {
+    await world.clock.advance(90_000);
+    t.is(bySlot(world), images);
+    t.is(statusOf(world)?.state, UpdateState.COMPLETED);
+  };
+  await change(world, { task: taskOf('v2') });
+  await expect('v1 v1');
+  await world.endTask(world.running('web')[0]?.id ?? '', TaskState.FAILED);
+  await expect('v1 v1');
+  await change(world, { mode: mode(4) });
+  await expect('v1 v1 v1 v2');
+  await change(world, { update: UpdateConfig.create({ parallelism: 1, partition: 1 }) });
+  await expect('v1 v2 v2 v2');
+  await change(world, { update: UpdateConfig.create({ parallelism: 1 }) });
+  await expect('v2 v2 v2 v2');
+});
+
+test('a rollback repairs a slot that the failed update took out of the partition', async (t) => {
+  const world = await started(3, { partition: 3, order: UpdateOrder.STOP_FIRST });
+  world.agents.fate = hanging;
+  const update = UpdateConfig.create({ partition: 2, failureAction: FailureAction.ROLLBACK });
+  await change(world, { task: taskOf('hangs'), update });
+  await untilState(world, UpdateState.ROLLBACK_COMPLETED);
+  t.is(bySlot(world), 'v1 v1 v1');
+});

@@ -60,7 +60,7 @@ test('what a cluster adds to objects changes nothing', (t) => {
   };
   const spec = {
     replicas: 1,
-    progressDeadlineSeconds: 600,
+    progressDeadlineSeconds: 2_147_483_647,
     revisionHistoryLimit: 10,
     strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } },
   };

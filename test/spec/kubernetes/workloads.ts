@@ -48,9 +48,7 @@ test('a StatefulSet starts in order, and never has two pods of a name', (t) => {
     StartOrder.PARALLEL,
   );
   const updateStrategy = { rollingUpdate: { partition: 2 } };
-  t.throws(() => serviceWith('StatefulSet', { updateStrategy }), {
-    message: /partition: not supported/,
-  });
+  t.is(serviceWith('StatefulSet', { updateStrategy }).update?.partition, 2);
   t.is(serviceWith('DaemonSet', {}).mode?.kind, 'global');
 });
 
