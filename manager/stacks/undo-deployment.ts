@@ -1,14 +1,19 @@
 /** Returns the objects that the current deployment changed to their baseline. */
 import { ServiceSpec, StackAdditions, StackChange, StackChangeKind, StackSpec } from '#proto';
 import type {
+  ContainerSpec,
+  FileReference,
   ImageDigest,
   ObjectBaseline,
   ServiceBaseline,
   StackBaseline,
   StackRevision,
 } from '#proto';
+import { stackLabel } from '#scheduler';
+import type { FileKind } from '../objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isJobSpec } from '../tasks/job-config.ts';
+import { isRunning, isWanted } from '../tasks/task-state.ts';
 import { codecOf, isObjectAsDeployed, isServiceAsDeployed, withLaterSettings } from './baseline.ts';
 import type { ObjectType } from './baseline.ts';
 import { deployedService } from './deployment-outcome.ts';
@@ -61,6 +66,40 @@ function withoutDangling(
   };
 }
 
+/**
+ * The stack does not own the secrets and configs of others, so a rollback uses their present data. After a failure,
+ * tasks that still run with the earlier data stay, since the new data may be what has failed.
+ */
+function withOthersFiles(tx: ReadTransaction, spec: ServiceSpec, isForced: boolean): ServiceSpec {
+  const tasks = isForced ? [] : [...tx.tasksOfService(tx.serviceByName(spec.name)?.id ?? '')];
+  const inUse = tasks
+    .filter((task) => isWanted(task) && isRunning(task))
+    .flatMap((task) => [...(task.spec?.containers ?? []), ...(task.spec?.initContainers ?? [])])
+    .flatMap(({ secrets, configs }) => [...secrets, ...configs]);
+  const files = (kind: FileKind, list: readonly FileReference[]): readonly FileReference[] =>
+    list.map((one) => {
+      const present = tx.byName(kind, one.name)?.spec;
+      const isOthers =
+        present !== undefined && present.labels[stackLabel] !== spec.labels[stackLabel];
+      const isRunningWith = inUse.some(({ source }) => source === one.source);
+      return isOthers && !isRunningWith ? { ...one, source: one.name } : one;
+    });
+  const container = (one: ContainerSpec): ContainerSpec => ({
+    ...one,
+    secrets: files('secret', one.secrets),
+    configs: files('config', one.configs),
+  });
+  const { task } = spec;
+  return {
+    ...spec,
+    task: task && {
+      ...task,
+      containers: task.containers.map(container),
+      initContainers: task.initContainers.map(container),
+    },
+  };
+}
+
 /** The deployment's unchanged services. Writing them again retries those that have failed because of its changes. */
 function untouchedOf(
   tx: ReadTransaction,
@@ -105,7 +144,8 @@ export function undoDeployment(
   }: ServiceBaseline): RestoredService => {
     const present = tx.serviceByName(name)?.spec;
     const merged = withLaterSettings(ServiceSpec.decode(spec), deployed.get(name), present);
-    return { spec: withoutDangling(tx, merged, names), imageDigests, isFinished: wasFinished };
+    const restored = withOthersFiles(tx, withoutDangling(tx, merged, names), isForced);
+    return { spec: restored, imageDigests, isFinished: wasFinished };
   };
   const addedOf = (type: ObjectType): readonly string[] =>
     objects.flatMap((one) => (one.type === type && one.id === '' ? one.name : []));
