@@ -1,5 +1,8 @@
 /** Flags and steps that `chart install` and `chart upgrade` share. */
 import type { Command } from 'commander';
+import { ControlService } from '#proto';
+import type { StackSpec } from '#proto';
+import { withTesseraCommands } from '#spec/chart/notes';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '#client/connection';
 import { parseDuration } from '#spec/scalars/duration';
@@ -73,6 +76,19 @@ export interface ReleaseRequest {
   readonly current: CurrentRelease | undefined;
 }
 
+/** Older managers would store the hooks of removals and rollbacks without checking them. */
+async function withStorableHooks(
+  cli: Cli,
+  connection: Connection,
+  spec: StackSpec,
+): Promise<StackSpec> {
+  if (spec.hooks.length === 0) return spec;
+  const { cluster } = await connection.call(ControlService.getCluster, {});
+  if ((cluster?.storeVersion ?? 0) >= 6) return spec;
+  warner(cli)("the chart's delete and rollback hooks need cluster version 6, and will not run");
+  return { ...spec, hooks: [] };
+}
+
 /** Resolves when all services are healthy, or immediately with --detach. */
 export async function installRelease(
   cli: Cli,
@@ -105,7 +121,8 @@ export async function installRelease(
   };
   const prepared = await prepareRelease(chart, values, release, options);
   const { notes } = prepared;
-  const spec = flags.withRegistryAuth === true ? withLogins(cli, prepared.spec) : prepared.spec;
+  const stored = await withStorableHooks(cli, connection, prepared.spec);
+  const spec = flags.withRegistryAuth === true ? withLogins(cli, stored) : stored;
   const settings = {
     revision,
     isPruning: true,
@@ -125,5 +142,6 @@ export async function installRelease(
   const done = `${isUpgrade ? 'upgraded' : 'installed'}${isDetached ? ' in the background' : ''}`;
   const what = `${chart.metadata.name} ${chart.metadata.version}`;
   cli.terminal.out(`Release ${name} is ${done}: ${what}\n`);
-  if (notes !== '' && flags.quiet !== true) cli.terminal.out(`\n${notes}\n`);
+  if (notes !== '' && flags.quiet !== true)
+    cli.terminal.out(`\n${withTesseraCommands(notes, spec)}\n`);
 }

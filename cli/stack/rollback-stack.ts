@@ -9,6 +9,10 @@ export interface RollbackOptions {
   readonly toRevision: number;
   readonly isDetached: boolean;
   readonly isQuiet: boolean;
+  /** The revision that the stack must still have. */
+  readonly revision?: number | undefined;
+  /** Runs before the services are awaited, since they may need it. */
+  readonly onStarted?: () => Promise<void>;
 }
 
 /** Restores an earlier revision of a stack, and waits until its services are healthy. */
@@ -16,11 +20,12 @@ export async function rollbackStack(
   cli: Cli,
   connection: Connection,
   ref: string,
-  { toRevision, isDetached, isQuiet }: RollbackOptions,
+  { toRevision, revision, isDetached, isQuiet, onStarted }: RollbackOptions,
 ): Promise<void> {
-  const answer = await connection.call(ControlService.rollbackStack, { ref, toRevision });
+  const answer = await connection.call(ControlService.rollbackStack, { ref, toRevision, revision });
   answer.warnings.forEach(warner(cli));
   if (!isQuiet) printChanges(cli, answer.changes);
+  await onStarted?.();
   if (isDetached) return;
   const { spec, stack } = await connection.call(ControlService.getStack, { ref });
   const deployment = {

@@ -4,7 +4,7 @@ import { MountKind } from '#proto';
 import type { StackSecret, StackSpec } from '#proto';
 import type { Existing } from '../kubernetes/context.ts';
 import { convertManifests } from '../kubernetes/index.ts';
-import type { ConvertedManifests, ManifestOptions } from '../kubernetes/index.ts';
+import type { ConvertedManifests, Hook, ManifestOptions } from '../kubernetes/index.ts';
 import { keepingData, withPolicies } from '../kubernetes/policies.ts';
 import { keyLabel, nameLabel, namespaceLabel, typeLabel } from '../namespace.ts';
 import { plainName } from '../service/settings/setting.ts';
@@ -176,8 +176,31 @@ function requireSamePasswords(lost: readonly StackSecret[], stack: string, flag:
   if (names.length > 0)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `the chart generates a new ${names.join(' and ')} each time, which may lock ${stack} out of the data in its volumes: set what it has now in the values ('tsctl exec' shows it in a task), or use ${flag} if no data depends on it`,
+      `the chart generates a new ${names.join(' and ')} each time, which may lock ${stack} out of the data in its volumes: set what it has now in the values ('tsctl secret show' prints it), or use ${flag} if no data depends on it`,
     );
+}
+
+/** Helm updates Secrets and ConfigMaps after the pre-upgrade hooks, unless they are hooks too. `changed`: as in `secret NAME`. */
+function earlyDataNotes(
+  hooks: readonly Hook[],
+  { hookFiles }: ConvertedManifests,
+  changed: readonly string[],
+): readonly string[] {
+  const late = changed.filter(
+    (key) => !hookFiles.some(({ type, name }) => key === `${type} ${name}`),
+  );
+  return hooks
+    .filter(({ events }) => events.includes('pre-upgrade'))
+    .flatMap(({ where, service: { name, task } }) => {
+      const used = [...(task?.initContainers ?? []), ...(task?.containers ?? [])].flatMap((one) => [
+        ...one.secrets.map(({ source }) => `secret ${source}`),
+        ...one.configs.map(({ source }) => `config ${source}`),
+      ]);
+      const keys = late.filter((key) => used.includes(key)).join(', ');
+      return keys === ''
+        ? []
+        : `${where}: the pre-upgrade hook ${name} gets the new data of ${keys}; with Helm it would get the earlier data`;
+    });
 }
 
 /** `state` is undefined without a cluster. */
@@ -207,10 +230,14 @@ export function kubernetesStack(
   const switchOf = switchFinder(rendered, renderer, nameOf('skip-crds'));
   const converted = convertChart(rendered, { ...options, switchOf, warn }, skipsCrds);
   for (const text of converted.warnings) warn(text);
-  const hooks = skipsHooks ? [] : converted.hooks;
+  // Those of a later removal or rollback are still needed.
+  const hooks = converted.hooks.map((hook) => ({
+    ...hook,
+    events: hook.events.filter((event) => !skipsHooks || /-(?:delete|rollback)$/.test(event)),
+  }));
   const action = isUpgrade ? 'upgrade' : 'install';
   const spec = withPolicies(
-    withHooks(converted.spec, hooks, { action, awaitsHealth, warn }),
+    withHooks(converted.spec, hooks, { action, awaitsHealth, isRelease: true, warn }),
     converted,
     true,
   );
@@ -232,6 +259,10 @@ export function kubernetesStack(
     warn(
       `Secret ${name}: the chart generates a new ${keys} each time: if stored data depends on it, roll back, and set it in the values`,
     );
+  const changed = [...filesOf(spec)].flatMap(([key, one]) =>
+    !kept.has(key) && differ(one, stored.get(key)) ? key : [],
+  );
+  if (isUpgrade) for (const text of earlyDataNotes(hooks, converted, changed)) warn(text);
   if (!isUpgrade && volumes.length > 0)
     warn(
       `${leftVolumesNote(stack, volumes, state, spec)}: to start empty, uninstall it with ${nameOf('volumes')} and install it again`,

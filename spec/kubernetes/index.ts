@@ -54,6 +54,8 @@ export interface ConvertedManifests extends ConvertedStack {
   readonly hooks: readonly Hook[];
   /** Made from objects with `helm.sh/resource-policy: keep`. */
   readonly kept: readonly PartName[];
+  /** Secrets and configs that are hooks. */
+  readonly hookFiles: readonly PartName[];
   /** Secrets and configs that are hooks of the installation only: an upgrade must keep their data. */
   readonly installedOnce: readonly PartName[];
 }
@@ -212,6 +214,7 @@ function assemble({ stack, namespace }: Context, parts: Parts, report: Report): 
     namespace,
     hooks,
     kept: madeOf(names.filter(({ object }) => isKept(object))),
+    hookFiles: madeOf(files.filter(({ object }) => isHook(object))),
     installedOnce: madeOf(files.filter(({ object }) => isInstalledOnce(object))),
   };
 }

@@ -1,6 +1,8 @@
+import { ControlService } from '#proto';
 import { requireRelease } from '#client/stack/release';
-import { addHooksFlag, addNamespaceFlag, requireNoHooks } from '../../chart/release-flags.ts';
+import { addHooksFlag, addNamespaceFlag } from '../../chart/release-flags.ts';
 import type { HooksFlag, NamespaceFlag } from '../../chart/release-flags.ts';
+import { hooksFor, runHooks } from '../../chart/run-hooks.ts';
 import type { CommandModule } from '../../command.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { addExamples } from '../../flags/shared-flags.ts';
@@ -29,15 +31,19 @@ export const command: CommandModule = {
       const toRevision =
         revision === undefined ? 0 : parseInteger('REVISION', revision, 1, countMax);
       const connection = await cli.connect();
-      requireNoHooks(
-        await requireRelease(connection, name, options.namespace),
-        'rollback',
-        options,
-      );
+      const { stack } = await requireRelease(connection, name, options.namespace);
+      // As with Helm, the hooks are those of the revision that is restored.
+      const target = { ref: name, revision: toRevision, isPrevious: toRevision === 0 };
+      const { spec } = await connection.call(ControlService.getStack, target);
+      const { pre, post } = hooksFor(spec, 'rollback', options);
+      await runHooks(cli, connection, pre, `${name} was not rolled back; --no-hooks skips it`);
       await rollbackStack(cli, connection, name, {
         toRevision,
+        revision: pre.length + post.length > 0 ? stack.revision : undefined,
         isDetached: options.detach === true,
         isQuiet: options.quiet === true,
+        onStarted: () =>
+          runHooks(cli, connection, post, `the rollback continues: see 'tsctl stack ps ${name}'`),
       });
     });
   },

@@ -1,20 +1,11 @@
-import { ClusterError, hasCode, messageOf } from '#lib';
-import { ControlService } from '#proto';
-import type { ServiceSpec } from '#proto';
+import { ClusterError } from '#lib';
 import { requireRelease } from '#client/stack/release';
-import type { Cli } from '../../cli.ts';
-import { listTasks } from '#client/lists';
-import type { Connection } from '#client/connection';
 import { addNamespaceFlag } from '../../chart/release-flags.ts';
 import type { NamespaceFlag } from '../../chart/release-flags.ts';
+import { runJob } from '../../chart/run-job.ts';
 import type { CommandModule } from '../../command.ts';
 import { parseDuration } from '#spec/scalars/duration';
 import { addExamples } from '../../flags/shared-flags.ts';
-import { awaitRemoval } from '#client/progress/removal';
-import { followService } from '../../service/progress/follow.ts';
-import { createOneOffJob, followOneOffJob } from '#client/one-off-job';
-import { stackLabel } from '#spec/stack-label';
-import { lastOutput } from '#client/logs/last-output';
 
 interface Options extends NamespaceFlag {
   readonly logs?: boolean;
@@ -39,7 +30,7 @@ export const command: CommandModule = {
       if (tests.length === 0) throw new ClusterError('NOT_FOUND', `release ${name} has no tests`);
       let failed = 0;
       for (const test of tests)
-        if (!(await runTest(cli, connection, test, timeoutMs, options.logs === true))) failed++;
+        if (!(await runJob(cli, connection, test, timeoutMs, options.logs === true))) failed++;
       if (failed > 0)
         throw new ClusterError(
           'FAILED_PRECONDITION',
@@ -48,60 +39,3 @@ export const command: CommandModule = {
     });
   },
 };
-
-/** Detaches the test from the stack, whose next deployment would otherwise remove it. */
-function withoutStackLabel(spec: ServiceSpec): ServiceSpec {
-  const { [stackLabel]: _, ...labels } = spec.labels;
-  return { ...spec, labels };
-}
-
-async function removeTest(cli: Cli, connection: Connection, ref: string): Promise<void> {
-  try {
-    const { service } = await connection.call(ControlService.getService, { ref });
-    await connection.call(ControlService.removeService, { ref });
-    if (service !== undefined) await awaitRemoval(cli, connection, service.id, cli.signal);
-  } catch (error) {
-    if (!hasCode(error, 'NOT_FOUND')) throw error;
-  }
-}
-
-/** Prints the result; returns whether the test passed. */
-async function runTest(
-  cli: Cli,
-  connection: Connection,
-  spec: ServiceSpec,
-  timeoutMs: number,
-  hasLogs: boolean,
-): Promise<boolean> {
-  const { name } = spec;
-  // Clean up after an interrupted run.
-  await removeTest(cli, connection, name);
-  const { service } = await createOneOffJob(connection, {
-    spec: withoutStackLabel(spec),
-    stackAmong: () => spec.labels[stackLabel] ?? '',
-  });
-  const id = service?.id ?? '';
-  let problem = '';
-  try {
-    const options = {
-      isQuiet: true,
-      timeoutMs,
-      ...(service === undefined ? {} : { changed: service }),
-    };
-    await followService(cli, connection, id, options);
-  } catch (error) {
-    problem = messageOf(error);
-  }
-  cli.signal.throwIfAborted();
-  const [task] = await followOneOffJob(connection, service?.spec, () =>
-    listTasks(connection, { serviceRef: id, includeHistory: true }),
-  );
-  const lines =
-    task === undefined || (problem === '' && !hasLogs)
-      ? []
-      : await lastOutput(cli, connection, task.id);
-  cli.terminal.out(`${name}: ${problem === '' ? 'succeeded' : `failed: ${problem}`}\n`);
-  for (const line of lines) cli.terminal.out(`${line}\n`);
-  await removeTest(cli, connection, id);
-  return problem === '';
-}

@@ -1,0 +1,61 @@
+/** A chart's notes print commands of kubectl, which do not work here. This finds Tessera's for them. */
+import type { StackSpec } from '#proto';
+import { hookLabel, keyLabel, nameLabel } from '../namespace.ts';
+
+const wordsOf = (line: string): readonly string[] => line.split(/[^\w.-]+/);
+
+function secretCommands(line: string, { secrets }: StackSpec): readonly string[] {
+  const words = wordsOf(line);
+  const named = secrets
+    .flatMap(({ spec }) => spec ?? [])
+    .filter(({ labels }) => words.includes(labels[nameLabel] ?? ' '));
+  const key = /\.data(?:\.|\[['"]| ")([\w.\\-]+)/.exec(line)?.[1]?.replaceAll('\\', '');
+  const meant = named.filter(({ labels }) => key === undefined || labels[keyLabel] === key);
+  return meant.length === 0
+    ? ['tsctl secret ls']
+    : meant.map(({ name }) => `tsctl secret show ${name}`);
+}
+
+/** The service that the line names, or the only one; else a placeholder. */
+function serviceIn(line: string, { services }: StackSpec): string {
+  const words = wordsOf(line).flatMap((word) => [word, word.replace(/-\d+$/, '')]);
+  const own = services.filter(({ labels }) => !(hookLabel in labels));
+  const named = own.find(({ labels }) => words.includes(labels[nameLabel] ?? ' '));
+  return (named ?? (own.length === 1 ? own[0] : undefined))?.name ?? 'SERVICE';
+}
+
+/** `line`: what follows `kubectl`. */
+function commandsFor(line: string, spec: StackSpec): readonly string[] {
+  const words = wordsOf(line);
+  const has = (...choices: readonly string[]): boolean =>
+    choices.some((one) => words.includes(one));
+  const verbs = ['get', 'describe', 'exec', 'logs', 'run', 'port-forward', 'rollout', 'wait'];
+  switch (words.find((word) => verbs.includes(word))) {
+    case undefined:
+      return [];
+    case 'exec':
+      return [`tsctl exec -it ${serviceIn(line, spec)} sh`];
+    case 'logs':
+      return [`tsctl service logs ${serviceIn(line, spec)}`];
+    case 'run':
+      return [`tsctl run --rm -it --like ${serviceIn(line, spec)} sh`];
+    case 'port-forward':
+      return [
+        'tsctl route ls    # there is no port-forward: enable the Ingress, or use a NodePort Service',
+      ];
+    default:
+      if (has('secret', 'secrets')) return secretCommands(line, spec);
+      if (has('ingress', 'ing')) return ['tsctl route ls'];
+      if (has('node', 'nodes')) return ['tsctl node ls'];
+      return [`tsctl stack ${has('svc', 'service', 'services') ? 'services' : 'ps'} ${spec.name}`];
+  }
+}
+
+export function withTesseraCommands(notes: string, spec: StackSpec): string {
+  const lines = [...notes.replaceAll('\\\n', ' ').matchAll(/\bkubectl ([^\n|;]*)/g)];
+  const commands = new Set(lines.flatMap(([, line = '']) => commandsFor(line, spec)));
+  if (commands.size === 0) return notes;
+  return [notes, '', 'Instead of kubectl, use:', ...[...commands].map((one) => `  ${one}`)].join(
+    '\n',
+  );
+}
