@@ -460,6 +460,11 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
       'Copy files between a task and the local filesystem',
       () => import('./commands/cp.ts'),
     ),
+    leaf(
+      'delete',
+      'Delete the objects of Kubernetes manifests',
+      () => import('./commands/delete.ts'),
+    ),
     {
       ...leaf('exec', 'Run a command in a running task', () => import('./commands/exec.ts')),
       passesThrough: true,
@@ -525,7 +530,14 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     { name: 'node', summary: 'Manage nodes', commands: nodeCommands },
     { name: 'registry', summary: 'Manage registry logins', commands: registryCommands },
     { name: 'route', summary: 'Inspect routes', commands: routeCommands },
-    { name: 'secret', summary: 'Manage secrets', commands: fileCommands('secret') },
+    {
+      name: 'secret',
+      summary: 'Manage secrets',
+      commands: [
+        ...fileCommands('secret'),
+        leaf('show', 'Print the content of a secret', () => import('./commands/secret/show.ts')),
+      ],
+    },
     { name: 'service', summary: 'Manage services', commands: serviceCommands },
     { name: 'stack', summary: 'Manage stacks', commands: stackCommands },
     {

@@ -13,7 +13,7 @@ import { parsePlanFile } from '../plan/plan-file.ts';
 import { followService } from '../service/progress/follow.ts';
 import { addWaitFlags, timeoutOf } from '../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../service/progress/wait-flags.ts';
-import { appliedStack } from '../stack/apply-manifests.ts';
+import { readApplied, stackAfter } from '../stack/apply-manifests.ts';
 import type { ManifestFlags } from '../stack/apply-manifests.ts';
 import { awaitDeployment, deployStack, printChanges } from '../stack/deploy-stack.ts';
 import { looksLikeManifest, readManifestFiles } from '../stack/manifest-files-io.ts';
@@ -90,7 +90,9 @@ async function applyManifests(cli: Cli, options: Options): Promise<void> {
   const timeoutMs = options.timeout === undefined ? 0 : parseDuration('--timeout', options.timeout);
   const { filename = [], recursive = false } = options;
   const manifests = await readManifestFiles(filename, recursive, cli.signal);
-  const { connection, revision, spec: whole } = await appliedStack(cli, manifests, options);
+  const applied = await readApplied(cli, manifests, options);
+  const { connection, revision } = applied;
+  const whole = stackAfter(cli, applied, manifests);
   const spec = options.withRegistryAuth === true ? withLogins(cli, whole) : whole;
   const settings = {
     revision,

@@ -7,7 +7,6 @@ import { ClusterError, UsageError } from '#lib';
 import { ControlService, SecretSpec, StackSecret, StackState } from '#proto';
 import type { ServiceSpec, StackSpec } from '#proto';
 import type { Connection } from '#client/connection';
-import { listServices } from '#client/lists';
 import { unlessMissing } from '#client/stack/deployed-stack';
 import { readNamespace } from '#client/stack/namespace';
 import { convertManifests, splitManifests } from '#spec/kubernetes/index';
@@ -36,7 +35,8 @@ interface Applied {
 
 const earlierFile = '(applied earlier)';
 
-const titleOf = ({ labels }: ServiceSpec): string => `${labels[kindLabel]}/${labels[nameLabel]}`;
+export const titleOf = ({ labels }: ServiceSpec): string =>
+  `${labels[kindLabel]}/${labels[nameLabel]}`;
 
 function recordOf(stack: string, { objects, ignoresRoles }: Applied): StackSecret {
   const sorted = Object.entries(objects).toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -114,16 +114,26 @@ export function manifestStack(
   return withPolicies(spec, converted, false);
 }
 
-/** The stack with these manifests, and the revision that it is based on. */
-export async function appliedStack(
+/** What has been applied to the stack that the manifests are meant for. */
+export interface AppliedStack {
+  readonly connection: Connection;
+  readonly stack: string;
+  readonly namespace: string;
+  /** 0 if there is no such stack. */
+  readonly revision: number;
+  readonly isDeployed: boolean;
+  readonly state: ReleaseState;
+  /** The objects of the manifests, by kind and name. */
+  readonly given: Applied['objects'];
+  /** Without what was removed by hand. */
+  readonly before: Applied;
+}
+
+export async function readApplied(
   cli: Cli,
   manifests: readonly Manifest[],
   flags: ManifestFlags,
-): Promise<{
-  readonly connection: Connection;
-  readonly spec: StackSpec;
-  readonly revision: number;
-}> {
+): Promise<AppliedStack> {
   const objects = splitManifests(manifests);
   if (objects.length === 0) throw new UsageError('the files contain no objects');
   const named = namespaceOf(manifests, flags.namespace);
@@ -146,25 +156,40 @@ export async function appliedStack(
   const given = Object.fromEntries(
     objects.map(({ kind, name, value }) => [`${kind}/${name}`, value]),
   );
-  const { services: all } = await listServices(connection);
-  const running = new Map(
-    all.flatMap(({ spec: one, isRemoving }) => (one && !isRemoving ? [[one.name, one]] : [])),
-  );
+  const running = new Set(state.existing.services?.map(({ spec }) => spec?.name));
   // Workloads that were removed since, by hand or after their time to live, do not come back.
   const gone = current?.spec?.services.filter(({ name }) => !running.has(name)).map(titleOf) ?? [];
-  const earlier = new Map(
-    Object.entries(before.objects)
-      .filter(([title]) => !(title in given) && !gone.includes(title))
-      .map(([title, value]) => [title, remainderOf(title, value, stack, state)] as const)
-      .filter(([, value]) => value !== undefined),
-  );
+  const left = Object.entries(before.objects)
+    .filter(([title]) => !gone.includes(title))
+    .map(([title, value]) => [title, remainderOf(title, value, stack, state)] as const)
+    .filter(([, value]) => value !== undefined);
   const ignoresRoles = before.ignoresRoles || flags.ignoreRoles === true;
+  return {
+    connection,
+    stack,
+    namespace,
+    revision,
+    isDeployed: lastGoodRevision > 0,
+    state,
+    given,
+    before: { objects: Object.fromEntries(left), ignoresRoles },
+  };
+}
+
+/** The stack in which the given objects are replaced by `manifests`, or are deleted if there are none. */
+export function stackAfter(
+  cli: Cli,
+  { stack, namespace, isDeployed, state, given, before }: AppliedStack,
+  manifests: readonly Manifest[],
+): StackSpec {
+  const { ignoresRoles } = before;
+  const earlier = new Map(Object.entries(before.objects).filter(([title]) => !(title in given)));
   const texts = [...earlier.values()].map((value) => ({
     file: earlierFile,
     text: JSON.stringify(value),
   }));
   const options = { stack, namespace, existing: state.existing, ignoresRoles };
-  const converted = manifestStack(cli, [...manifests, ...texts], options, lastGoodRevision > 0);
+  const converted = manifestStack(cli, [...manifests, ...texts], options, isDeployed);
   // Objects of other files keep their rotated data and their number of replicas.
   const spec = keepingData(
     converted,
@@ -173,15 +198,16 @@ export async function appliedStack(
       state[`${type}s`].some((one) => one.spec?.name === name),
   );
   const services = spec.services.map((one): ServiceSpec => {
-    const { mode } = running.get(one.name) ?? {};
+    const mode = state.existing.services?.find((live) => live.spec?.name === one.name)?.spec?.mode;
     const isScaled = mode?.kind === 'replicated' && one.mode?.kind === 'replicated';
     return isScaled && earlier.has(titleOf(one)) ? { ...one, mode } : one;
   });
-  const record = recordOf(stack, {
-    objects: { ...Object.fromEntries(earlier), ...given },
-    ignoresRoles,
-  });
-  return { connection, revision, spec: { ...spec, services, secrets: [...spec.secrets, record] } };
+  const objects = { ...Object.fromEntries(earlier), ...(manifests.length > 0 && given) };
+  return {
+    ...spec,
+    services,
+    secrets: [...spec.secrets, recordOf(stack, { objects, ignoresRoles })],
+  };
 }
 
 function requireApplied({ name, namespace: own, chart }: StackSpec, namespace: string): void {

@@ -308,6 +308,8 @@ test('long: hooks run by weight around the services, and a failed one stops the 
       hook('site-job-b', 'pre-install,pre-upgrade', -1) +
       hook('site-job-c', 'post-install,post-upgrade') +
       hook('site-job-d', 'pre-delete') +
+      hook('site-job-e', 'post-delete') +
+      hook('site-job-r{{ .Values.version }}', 'pre-rollback') +
       hook('site-job-test', 'test') +
       `{{ if .Values.bad }}\n${hook('site-job-bad', 'pre-upgrade')}{{ end }}`,
   });
@@ -327,12 +329,112 @@ test('long: hooks run by weight around the services, and a failed one stops the 
   ]);
   t.deepEqual(await run('upgrade', 'site', chart, '--set', 'version=3,bad=true'), [1, 'b bad']);
   t.deepEqual(await run('test', 'site'), [0, 'test']);
-  t.deepEqual(await run('rollback', 'site', '1'), [0, 'site1']);
-  t.regex(
-    (await lab.tryTsctl(['chart', 'uninstall', 'site'])).stderr,
-    /delete hooks.*site_site-job-d.*--no-hooks/,
+  t.deepEqual(await run('rollback', 'site', '1'), [0, 'r1 site1']);
+  t.deepEqual(await run('rollback', 'site'), [0, 'r2 site2']);
+  t.deepEqual(await run('uninstall', 'site'), [0, 'd e']);
+  t.deepEqual(await specsOf('site'), {});
+});
+
+test('long: a failed pre-delete hook keeps the release, unless hooks are skipped', async (t) => {
+  const { chart } = chartFolder(t, 'guard', {
+    'templates/all.yaml': deployment('guard') + hook('guard-job-bad', 'pre-delete'),
+  });
+  await lab.tsctl(['chart', 'install', '-d', '--no-hooks', 'guard', chart]);
+  const { stderr } = await lab.tryTsctl(['chart', 'uninstall', 'guard']);
+  t.regex(stderr, /hook guard_guard-job-bad failed: guard was not uninstalled/);
+  t.deepEqual(Object.keys(await specsOf('guard')), ['guard_guard']);
+  await lab.tsctl(['chart', 'uninstall', '--no-hooks', 'guard']);
+  t.deepEqual(await specsOf('guard'), {});
+});
+
+test('long: a post-upgrade hook does not wait for pods that may need it, and new data for a pre-upgrade hook is reported', async (t) => {
+  const early = hook('flow-job-a', 'pre-upgrade').replace(':1"', `:1", ${fromSecret('key')}`);
+  const { chart } = chartFolder(t, 'flow', {
+    'templates/all.yaml':
+      deployment('flow') +
+      object('Secret', 'key', 'stringData: {password: "v{{ .Release.Revision }}"}') +
+      `{{ if .Release.IsUpgrade }}\n${early}${hook('flow-job-b', 'post-upgrade')}{{ end }}`,
+  });
+  await lab.tsctl(['chart', 'install', 'flow', chart]);
+  const { stderr } = await lab.tryTsctl(['chart', 'upgrade', '-d', 'flow', chart]);
+  t.regex(stderr, /flow_flow-job-a gets the new data of secret flow_key.password/);
+  const { dependsOn = [] } = (await specsOf('flow'))['flow_flow-job-b'] ?? {};
+  t.deepEqual(
+    dependsOn.map((one) => one.service),
+    ['flow_flow-job-a'],
   );
-  t.deepEqual(await run('uninstall', 'site', '--no-hooks'), [0, '']);
+});
+
+test('replicas and suspend keep their values in the cluster if a manifest omits them', async (t) => {
+  const template = '{spec: {restartPolicy: Never, containers: [{name: main, image: "job:1"}]} }';
+  const cron = object(
+    'CronJob',
+    'yearly',
+    `spec: {schedule: "@yearly", jobTemplate: {spec: {template: ${template} } } }`,
+  );
+  const at = filesOf(t, { 'all.yaml': deployment('web') + cron.replace('v1', 'batch/v1') });
+  const apply = () => lab.tryTsctl(['apply', '-d', '-f', at('all.yaml'), '-n', 'live']);
+  await apply();
+  await lab.tsctl(['service', 'scale', '-d', 'live_web=3']);
+  await lab.tsctl(['service', 'suspend', 'live_yearly']);
+  t.regex((await apply()).stderr, /the present number stays \(3\)/);
+  t.like(await specsOf('live'), {
+    live_web: { mode: { replicated: { replicas: 3 } } },
+    live_yearly: { job: { schedule: { isSuspended: true } } },
+  });
+});
+
+test("long: a rollback uses the present data of another stack's Secret", async (t) => {
+  const auth = (password: string): string =>
+    object('Secret', 'auth', `stringData: {password: ${password}}`);
+  const at = filesOf(t, { 'old.yaml': auth('revoked'), 'new.yaml': auth('current') });
+  const { chart } = chartFolder(t, 'user', {
+    'templates/all.yaml': deployment(
+      'user',
+      `args: ["{{ .Release.Revision }}"], ${fromSecret('auth')}`,
+    ),
+  });
+  const secretIds = async (): Promise<unknown> =>
+    (await specsOf('user'))['user_user']?.task?.containers[0]?.secrets.map(({ source }) => source);
+  await lab.tsctl(['apply', '-f', at('old.yaml'), '-n', 'vault']);
+  await lab.tsctl(['chart', 'install', 'user', chart, '-n', 'vault']);
+  const revoked = await secretIds();
+  await lab.tsctl(['apply', '-f', at('new.yaml'), '-n', 'vault']);
+  await lab.tsctl(['chart', 'upgrade', 'user', chart]);
+  const current = await secretIds();
+  t.notDeepEqual(current, revoked);
+  await lab.tsctl(['chart', 'rollback', '-d', 'user']);
+  t.deepEqual(await secretIds(), current);
+});
+
+test('long: delete removes the named objects for good, keeps volumes, and refuses before any change', async (t) => {
+  const at = filesOf(t, {
+    'web.yaml': deployment('web', fromSecret('key')),
+    'key.yaml': object('Secret', 'key', 'stringData: {password: one, empty: ""}'),
+    'data.yaml': object('PersistentVolumeClaim', 'data', 'spec: {accessModes: [ReadWriteOnce]}'),
+    'cache.yaml': deployment('cache'),
+  });
+  const run = (verb: string, ...names: readonly string[]) =>
+    lab.tryTsctl([
+      ...verb.split(' '),
+      ...['-n', 'gone', ...names.flatMap((name) => ['-f', at(`${name}.yaml`)])],
+    ]);
+  await run('apply -d', 'web', 'key', 'data');
+  t.is(await lab.tsctl(['secret', 'show', 'gone_key.password']), 'one');
+  t.is(await lab.tsctl(['secret', 'show', 'gone_key.empty']), '');
+  t.regex((await run('delete', 'web', 'cache')).stderr, /stack gone has no Deployment\/cache/);
+  t.regex((await run('delete', 'key')).stderr, /Deployment\/web still uses the secret gone_key/);
+  t.deepEqual(Object.keys(await specsOf('gone')), ['gone_web']);
+  const deleted = await run('delete --ignore-not-found', 'web', 'key', 'data', 'cache');
+  t.like(deleted, {
+    code: 0,
+    stdout: 'Deployment/web deleted\nPersistentVolumeClaim/data deleted\nSecret/key deleted\n',
+  });
+  t.regex(deleted.stderr, /the volume gone_data stays/);
+  t.deepEqual([await specsOf('gone'), await secretsOf('gone')], [{}, {}]);
+  await run('apply', 'cache');
+  t.deepEqual([Object.keys(await specsOf('gone')), await secretsOf('gone')], [['gone_cache'], {}]);
+  t.regex(await lab.tsctl(['volume', 'ls']), /gone_data/);
 });
 
 test('the managers accept the routes of an Ingress and the isolation of a policy', async (t) => {

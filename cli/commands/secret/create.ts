@@ -16,7 +16,7 @@ export function createCommand(kind: FileKind): CommandModule {
       command
         .description(
           kind === 'secret'
-            ? 'The secret is stored encrypted, and its content is never shown again.'
+            ? 'The secret is stored encrypted, and only those who may deploy with it can read it.'
             : "Unlike a secret, a config can be read back with 'tsctl config inspect'.",
         )
         .argument('<NAME>', `name of the new ${kind}`)

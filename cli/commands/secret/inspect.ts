@@ -18,7 +18,7 @@ export function inspectCommand(kind: FileKind): CommandModule {
       command
         .description(
           kind === 'secret'
-            ? 'The content of a secret is never shown.'
+            ? "The content is left out: use 'tsctl secret show'."
             : "The 'data' field is base64-encoded; use --pretty to print the content as text.",
         )
         .argument(`<${kind.toUpperCase()}...>`, `names or IDs of ${kind}s`)
