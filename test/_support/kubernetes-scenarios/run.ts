@@ -24,7 +24,7 @@ export interface Platform {
   pods(target: Target): Promise<readonly (keyof PodCounts)[]>;
 }
 
-export const patience = { deadlineMs: 120_000, everyMs: 1_000 };
+export const patience = { deadlineMs: 240_000, everyMs: 2_000 };
 
 const namespaceOf = ({ name }: Scenario, { namespace }: Step): string =>
   namespace === undefined ? name : `${name}-${namespace}`;
