@@ -45,6 +45,7 @@ function updateSection(
     ['Delay', update.delayMs === 0 ? '' : shortDuration(update.delayMs)],
     ['On failure', action || word(FailureActionNames, update.failureAction)],
     ['Monitor', shortDuration(update.monitorMs)],
+    ['Partition', update.partition ? String(update.partition) : ''],
     ['Start timeout', update.startTimeoutMs ? shortDuration(update.startTimeoutMs) : ''],
     ['Canary tasks', update.canary ? String(update.canary) : ''],
     ['Canary requests', update.canaryPercent ? `${update.canaryPercent}%` : ''],

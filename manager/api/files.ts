@@ -15,6 +15,7 @@ import {
   Secret,
   ShowSecretResponse,
   UpdateFileResponse,
+  redactedText,
 } from '#proto';
 import type { SecretSpec, Service, UpdateFileRequest } from '#proto';
 import { checkedFile } from '#spec/validation';
@@ -155,8 +156,8 @@ export function fileHandlers(options: ControlOptions): FileHandlers {
     },
     async showSecret({ ref }, { signal }) {
       const { file: secret } = await secrets.get(ref, signal);
-      // A secret is never empty: the caller's store has left out the data of another stack.
-      if (secret.data.length === 0)
+      // The caller's store has this in place of the data of another stack, and no secret may contain it.
+      if (new TextDecoder().decode(secret.data) === redactedText)
         throw new ClusterError(
           'PERMISSION_DENIED',
           `showing secret ${secret.spec?.name ?? ''} needs the role deployer for its stack: ask an admin of the cluster`,
