@@ -11,7 +11,7 @@ import type { grpc } from '#proto/rpc';
 import { isRaftError } from 'raft-ts';
 import { nodeDisk } from 'raft-ts/node';
 import { networkSender } from './alerts/channels/sender-io.ts';
-import { certificateSigner } from './ca/certificates-io.ts';
+import { certificateEndMs, certificateSigner } from './ca/certificates-io.ts';
 import type { HistoryPeer } from './history/index.ts';
 import { CertificateLoop } from './ingress/certificates/certificate-loop.ts';
 import { systemPort } from './ingress/certificates/system-io.ts';
@@ -128,6 +128,7 @@ export function nodeManager(options: NodeManagerOptions): Manager {
     client: membershipClient(channelFor),
     diskUsage: () => diskUsage(join(directory, 'raft')),
     alertSender: networkSender(),
+    certificateEndMs,
     signer: certificateSigner,
     packBackup,
     ...(etcd === undefined ? {} : { replication: etcdReplication(etcd, clusterId) }),

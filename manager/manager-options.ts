@@ -47,6 +47,8 @@ export interface ManagerOptions extends Omit<LoopDependencies, 'store'> {
   };
   /** Without it, no alerts fire. */
   readonly alertSender?: AlertSender;
+  /** When a certificate in PEM expires, ms since the epoch. Without it, no alert tells of the root's end. */
+  readonly certificateEndMs?: (pem: Uint8Array) => number;
   readonly diskUsage?: () => Promise<DiskUsage>;
   readonly gatewayStatus?: (() => GatewayStatus) | undefined;
   readonly transport: (addressOf: (id: MemberId) => MemberAddress | undefined) => ManagerTransport;

@@ -5,6 +5,7 @@ import { ImageIndex } from '#scheduler';
 import { ImageCopier, ImagePruner, ReportedImages } from './images/index.ts';
 import type { MemberId } from 'raft-ts';
 import { credentialReaper } from './auth/credential-reaper.ts';
+import { askProxy } from './agent-requests/ask-proxy.ts';
 import { Alerts } from './alerts/index.ts';
 import { AuditLog } from './audit/index.ts';
 import { History, OutputCollector } from './history/index.ts';
@@ -117,7 +118,15 @@ export class Manager {
     const { alertSender: sender } = options;
     const managers = (): ReplicationStatus => this.status();
     const alerts =
-      sender && new Alerts({ ...own, sender, managers, isLeader: () => this.isLeader() });
+      sender &&
+      new Alerts({
+        ...own,
+        sender,
+        managers,
+        drains: work.logs,
+        askProxy: (...request) => askProxy({ work, clock: options.clock }, ...request),
+        isLeader: () => this.isLeader(),
+      });
     this.#leadership = new Leadership({
       ...options,
       log,

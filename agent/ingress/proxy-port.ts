@@ -18,6 +18,8 @@ export interface RequestCounts {
   readonly requests: number;
   /** Answers with status 500 to 599. */
   readonly errors: number;
+  /** Of a task: answers with a lower status. The other requests still wait, or their clients have given up. */
+  readonly answered?: number;
   /** Of a service: the times until the headers of the answers, summed up. Estimated from the proxy's moving average. */
   readonly durationMs?: Ms;
 }

@@ -17,7 +17,8 @@ export interface StatRow extends RequestCounts {
   readonly responseMs: number;
 }
 
-const counters = ['weight', 'scur', 'stot', 'hrsp_5xx', 'econ', 'eresp'];
+const good = ['hrsp_1xx', 'hrsp_2xx', 'hrsp_3xx', 'hrsp_4xx'];
+const counters = ['weight', 'scur', 'stot', 'hrsp_5xx', 'econ', 'eresp', ...good];
 
 export function parseStat(text: string): StatRow[] {
   const [head = '', ...lines] = text.split('\n');
@@ -29,18 +30,19 @@ export function parseStat(text: string): StatRow[] {
     const [backend = '', name] = fields;
     if (name === undefined) return [];
     const [status = '', lastSession, responseTime, ...numbers] = columns.map((at) => fields[at]);
-    const [weight = 0, open = 0, total = 0, answered = 0, unreached = 0, broken = 0] =
+    const [weight = 0, open = 0, total = 0, failed = 0, unreached = 0, broken = 0, ...rest] =
       numbers.map(Number);
     const server = name === 'BACKEND' ? undefined : name;
     // A server's count lacks the 502, 503 and 504 that HAProxy answers in its place.
-    const errors = server === undefined ? answered : answered + unreached + broken;
+    const errors = server === undefined ? failed : failed + unreached + broken;
     const isEnabled = !status.startsWith('MAINT');
     const requests = Math.max(total, errors);
+    const answered = rest.reduce((sum, one) => sum + (one || 0), 0);
     const times = {
       quietSeconds: Number(lastSession || -1),
       responseMs: Number(responseTime || 0),
     };
-    return [{ backend, server, isEnabled, weight, open, requests, errors, ...times }];
+    return [{ backend, server, isEnabled, weight, open, requests, errors, answered, ...times }];
   });
 }
 

@@ -15,12 +15,12 @@ export class RequestCounter implements ProxyStats {
   /** `serviceOf`: by backend of that process. */
   take(pid: number, rows: readonly StatRow[], serviceOf: ReadonlyMap<string, string>): void {
     const seen = new Map<string, RequestCounts>();
-    for (const { backend, server, requests, errors, responseMs } of rows) {
+    for (const { backend, server, requests, errors, answered = 0, responseMs } of rows) {
       const serviceId = serviceOf.get(backend);
       // The route's backend has counted the requests that were held.
       if (serviceId === undefined || (server === undefined && isHolding(backend))) continue;
       const key = `${pid}/${backend}/${server}`;
-      seen.set(key, { requests, errors });
+      seen.set(key, { requests, errors, answered });
       const last = this.#seen.get(key) ?? zero;
       // A server that was deleted and added again starts anew.
       const before = last.requests > requests || last.errors > errors ? zero : last;
@@ -31,7 +31,9 @@ export class RequestCounter implements ProxyStats {
       totals.set(id, {
         requests: total.requests + added,
         errors: total.errors + errors - before.errors,
-        ...(server === undefined && { durationMs: (total.durationMs ?? 0) + added * responseMs }),
+        ...(server === undefined
+          ? { durationMs: (total.durationMs ?? 0) + added * responseMs }
+          : { answered: (total.answered ?? 0) + Math.max(0, answered - (before.answered ?? 0)) }),
       });
     }
     this.#seen = seen;

@@ -49,6 +49,7 @@ export function monitorHost(options: Options, { clock, log, metrics }: Basics): 
   const readFacts = hostFacts({
     containerdSocket: options.containerdSocket,
     directories: [options.dataDirectory, containerdDirectory],
+    volumesDirectory: join(options.dataDirectory, 'volumes'),
   });
   return new HostMonitor({ readFacts, clock, metrics, log: log.child({ module: 'host' }) });
 }

@@ -17,6 +17,7 @@ import type { ManagerServer, ManagerServerOptions } from '../manager/manager-ser
 import type { NodeFiles, NodeRecord } from '../node-files/node-record.ts';
 import type { TlsMaterial } from '../tls/peer-identity.ts';
 import { splitHostPort } from '../options/addresses.ts';
+import { requireRoomForLog } from './log-room-io.ts';
 import { forceNewCluster, rejoin, updateAddress } from './member-operations-io.ts';
 import type { MemberContext } from './member-operations-io.ts';
 import { requireSameStore } from '../options/store-option.ts';
@@ -235,6 +236,7 @@ export class Member implements MemberPart {
     requireSameStore(this.#record.store, this.#options.storeName);
     const { files } = this.#options;
     this.#isUnusable = false;
+    await requireRoomForLog(files.managerDirectory);
     const makeServer = await this.#options.loadServer();
     this.signal.throwIfAborted();
     const host = makeServer({

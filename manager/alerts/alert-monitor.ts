@@ -17,8 +17,9 @@ import { minuteMs } from './kinds.ts';
 import { planAlerts } from './plan-alerts.ts';
 import type { AlertChange, Observation } from './plan-alerts.ts';
 import { judge } from './rules/judge.ts';
-import type { Managers } from './rules/nodes.ts';
-import { TaskTally, wasOutOfMemory } from './rules/task-tally.ts';
+import type { Sources } from './rules/judge.ts';
+import { TaskTally, hasFailed, wasOutOfMemory } from './rules/task-tally.ts';
+import type { Verdict } from './rules/verdict.ts';
 import { everySubject, expand, subjectsOfEvent } from './subjects.ts';
 import { alertWrites } from './write-alerts.ts';
 
@@ -28,9 +29,11 @@ const tickMs: Ms = 1_000;
 const startDelayMs: Ms = 2_000;
 /** Judging a service reads all its tasks, so it waits this long for each: 100,000 are read once in 50 s. */
 const restPerTaskMs: Ms = 0.5;
+/** Of each service. */
+const rememberedMax = 8;
 
-export interface AlertMonitorOptions extends LoopDependencies {
-  readonly managers: () => Managers;
+export interface AlertMonitorOptions extends LoopDependencies, Sources {
+  readonly routes: (serviceId: string) => Verdict;
 }
 
 export class AlertMonitor implements LeaderLoop {
@@ -43,8 +46,8 @@ export class AlertMonitor implements LeaderLoop {
   readonly #observations = new Map<string, readonly Observation[]>();
   /** For large services, by subject. */
   readonly #restsMs = new Map<string, Ms>();
-  /** By subject. With a short task history, the task is deleted before its service is judged. */
-  readonly #outOfMemory = new Map<string, Task>();
+  /** The latest failed tasks, by subject. With a short task history, they are deleted before their service is judged. */
+  readonly #failed = new Map<string, readonly Task[]>();
   #startsAtMs: Ms = 0;
   #watch: Subscription | undefined;
 
@@ -79,6 +82,11 @@ export class AlertMonitor implements LeaderLoop {
       for (const { alert } of observations) yield alert;
   }
 
+  /** Call when something that is not in the store has changed. */
+  noteChange(subject: string): void {
+    this.#mark(subject);
+  }
+
   #startOver(): void {
     this.#changed.clear();
     this.#changes.clear();
@@ -87,11 +95,19 @@ export class AlertMonitor implements LeaderLoop {
 
   #onCommit({ events }: Commit): void {
     for (const event of events) {
-      if (event.table === 'task' && event.kind === 'update' && wasOutOfMemory(event.object))
-        if (!wasOutOfMemory(event.old))
-          this.#outOfMemory.set(`service/${event.object.serviceId}`, event.object);
+      if (event.table === 'task' && event.kind === 'remove' && hasFailed(event.object))
+        this.#remember(event.object);
       for (const subject of subjectsOfEvent(event)) this.#mark(subject);
     }
+  }
+
+  /** Always keeps the last task that ran out of memory. */
+  #remember(task: Task): void {
+    const subject = `service/${task.serviceId}`;
+    const all = [...(this.#failed.get(subject) ?? []), task];
+    const killed = all.findLast(wasOutOfMemory);
+    const kept = all.filter((one, at) => one === killed || at >= all.length - rememberedMax);
+    this.#failed.set(subject, kept);
   }
 
   #mark(subject: string, givenMs?: Ms): void {
@@ -108,7 +124,7 @@ export class AlertMonitor implements LeaderLoop {
   }
 
   async #pass(signal: AbortSignal): Promise<Ms> {
-    const { clock, store, random, managers } = this.#options;
+    const { clock, store, random } = this.#options;
     const nowMs = clock.now();
     if (clock.monotonic() < this.#startsAtMs) {
       this.#wakeAt(nowMs);
@@ -129,7 +145,7 @@ export class AlertMonitor implements LeaderLoop {
     const tally = (service: Service): Promise<TaskTally> => this.#tally(tx, service, pacer, pause);
     const changes: AlertChange[] = [];
     for (const subject of due) {
-      const judgement = await judge(subject, { tx, nowMs, managers, tally });
+      const judgement = await judge(subject, { ...this.#options, tx, nowMs, tally });
       const observations = this.#observations.get(subject) ?? [];
       const plan = planAlerts({ tx, nowMs, random, subject, judgement, observations });
       if (plan.observations.length > 0) this.#observations.set(subject, plan.observations);
@@ -147,7 +163,7 @@ export class AlertMonitor implements LeaderLoop {
 
   #forget(subject: string): void {
     this.#restsMs.delete(subject);
-    this.#outOfMemory.delete(subject);
+    this.#failed.delete(subject);
   }
 
   async #tally(
@@ -157,13 +173,15 @@ export class AlertMonitor implements LeaderLoop {
     pause: () => Promise<void>,
   ): Promise<TaskTally> {
     const subject = `service/${service.id}`;
-    const tally = new TaskTally(tx, service, this.#outOfMemory.get(subject));
+    const tally = new TaskTally(tx, service);
     let restMs = 0;
     for (const task of tx.tasksOfService(service.id)) {
       tally.add(task);
       restMs += restPerTaskMs;
       if (pacer.shouldYield()) await pause();
     }
+    for (const task of this.#failed.get(subject) ?? [])
+      if (tx.get('task', task.id) === undefined) tally.addEnds(task);
     if (restMs > tickMs) this.#restsMs.set(subject, restMs);
     else this.#restsMs.delete(subject);
     return tally;

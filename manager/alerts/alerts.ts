@@ -9,8 +9,11 @@ import { ChannelLoop } from './channels/channel-loop.ts';
 import { getsAlerts, waitingFor } from './channels/outbox.ts';
 import type { AlertSender } from './channels/sender.ts';
 import { currentAlerts } from './list-alerts.ts';
+import { RouteWatch } from './route-watch.ts';
+import type { AskProxy } from './route-watch.ts';
 
-export interface AlertsOptions extends AlertMonitorOptions {
+export interface AlertsOptions extends Omit<AlertMonitorOptions, 'routes'> {
+  readonly askProxy: AskProxy;
   readonly sender: AlertSender;
   readonly isLeader: () => boolean;
 }
@@ -44,8 +47,12 @@ export class Alerts {
       ['channel'],
       () => (isLeader() ? this.#waiting() : []),
     );
+    let watch: RouteWatch | undefined;
+    const routes = (id: string) => watch?.verdictOf(id) ?? { isUndecided: true };
+    const onChange = (id: string): void => this.#monitor?.noteChange(`service/${id}`);
     this.loops = {
-      alerts: () => (this.#monitor = new AlertMonitor(options)),
+      alerts: () => (this.#monitor = new AlertMonitor({ ...options, routes })),
+      routeAlerts: () => (watch = new RouteWatch({ ...options, onChange })),
       alertChannels: () => new ChannelLoop({ ...options, sent }),
     };
   }

@@ -6,29 +6,46 @@ import type { UpdateAlertRuleRequest } from '#proto';
 import { nearest } from '#spec/suggest';
 import { quoted, requireDuration } from '#spec/validation';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
+import { clusterVersionOf } from '../store/version-gate.ts';
 
 export const minuteMs: Ms = 60_000;
 export const hourMs: Ms = 60 * minuteMs;
 export const dayMs: Ms = 24 * hourMs;
 
-const kind = (minutes: number, description: string) =>
-  ({ defaultAfterMs: minutes * minuteMs, description }) as const;
+interface Traits {
+  /** Its condition can come and go, so an alert ends only when the condition stays away. */
+  readonly flaps?: boolean;
+  /** The first cluster version whose leaders know it. Others would resolve its alerts. */
+  readonly version?: number;
+}
+
+const kind = (minutes: number, description: string, { flaps = false, version = 0 }: Traits = {}) =>
+  ({ defaultAfterMs: minutes * minuteMs, description, flaps, version }) as const;
+
+const flaps = true;
 
 /** The names are stable API. */
 const kinds = {
-  'node-down': kind(1, 'a node does not answer'),
-  'quorum-at-risk': kind(1, 'one more lost manager would stop the cluster'),
-  'disk-filling': kind(1, "a node's disk is nearly full or read-only"),
-  'node-pressure': kind(5, 'a node is short of memory or process IDs'),
-  'too-few-replicas': kind(5, 'a service runs fewer tasks than it should'),
-  'crash-loop': kind(2, 'a task has failed three times in a row'),
+  'node-down': kind(1, 'a node does not answer', { flaps }),
+  'quorum-at-risk': kind(1, 'one more lost manager would stop the cluster', { flaps }),
+  'manager-down': kind(5, 'a manager has stopped on a running node', { flaps, version: 6 }),
+  'root-expiring': kind(0, "the cluster's root certificate expires soon", { version: 6 }),
+  'disk-filling': kind(1, "a node's disk is nearly full or read-only", { flaps }),
+  'node-pressure': kind(5, 'a node is short of memory or process IDs', { flaps }),
+  'node-problem': kind(2, 'a node cannot run tasks or serve routes', { flaps, version: 6 }),
+  'too-few-replicas': kind(5, 'a service runs fewer tasks than it should', { flaps }),
+  'crash-loop': kind(2, 'a task fails again and again'),
   'out-of-memory': kind(0, 'a task was killed for lack of memory'),
+  'route-failing': kind(2, 'the requests of a route fail', { flaps, version: 6 }),
   'autoscaler-at-max': kind(15, 'a service needs more than its maximum'),
   'deployment-failed': kind(0, 'a deployment or update has failed'),
   'job-failed': kind(0, 'the last run of a job has failed'),
+  'job-stuck': kind(10, 'the run of a job makes no progress', { flaps, version: 6 }),
+  'volume-missing': kind(5, "a volume's data is gone from its node", { version: 6 }),
   'backup-failed': kind(1, 'the last backup of a volume has failed'),
   'backup-overdue': kind(60, 'a volume has had no backup for two periods'),
   'certificate-not-renewed': kind(15, 'a certificate is missing or expires soon'),
+  'log-drain-failing': kind(5, 'nodes cannot send logs to a drain', { flaps, version: 6 }),
   'channel-failing': kind(15, 'an alert channel accepts no messages'),
 } as const;
 
@@ -38,21 +55,23 @@ const ofServices = [
   'too-few-replicas',
   'crash-loop',
   'out-of-memory',
+  'route-failing',
   'autoscaler-at-max',
   'deployment-failed',
   'job-failed',
+  'job-stuck',
 ] as const;
-const ofVolumes = ['backup-failed', 'backup-overdue'] as const;
+const ofVolumes = ['volume-missing', 'backup-failed', 'backup-overdue'] as const;
 
 /** The kinds that can fire for each thing that a silence can name. */
-export const kindsFor: Readonly<Record<string, readonly Kind[]>> = {
-  node: ['node-down', 'disk-filling', 'node-pressure'],
+export const kindsFor = {
+  node: ['node-down', 'disk-filling', 'node-pressure', 'node-problem'],
   service: ofServices,
   volume: ofVolumes,
   stack: [...ofServices, ...ofVolumes, 'certificate-not-renewed'],
-};
+} as const;
 
-const kindNames = Object.keys(kinds) as readonly Kind[];
+export const kindNames = Object.keys(kinds) as readonly Kind[];
 
 /** INVALID_ARGUMENT unless `name` is a kind. */
 export function checkedKind(name: string): Kind {
@@ -66,8 +85,19 @@ export function checkedKind(name: string): Kind {
 export const afterMsOf = (tx: ReadTransaction, name: Kind): Ms =>
   tx.get('alertRule', name)?.afterMs ?? kinds[name].defaultAfterMs;
 
+/** How long a condition must stay away before its alert is resolved. */
+export const clearMsOf = (tx: ReadTransaction, name: Kind): Ms =>
+  kinds[name].flaps ? Math.min(minuteMs, afterMsOf(tx, name)) : 0;
+
+/** Whether every manager that may become the leader knows the kind. */
+export const mayFire = (tx: ReadTransaction, name: Kind): boolean =>
+  clusterVersionOf(tx) >= kinds[name].version;
+
 export const listRules = (tx: ReadTransaction): readonly AlertRule[] =>
-  kindNames.map((id) => AlertRule.create({ id, ...kinds[id], afterMs: afterMsOf(tx, id) }));
+  kindNames.map((id) => {
+    const { defaultAfterMs, description } = kinds[id];
+    return AlertRule.create({ id, defaultAfterMs, description, afterMs: afterMsOf(tx, id) });
+  });
 
 export function updateRule(tx: WriteTransaction, { name, afterMs }: UpdateAlertRuleRequest): void {
   const id = checkedKind(name);

@@ -3,7 +3,7 @@ import { newId } from '#lib';
 import type { Ms, Random } from '#lib';
 import { Alert, AlertSeverity, AlertState } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
-import { afterMsOf } from './kinds.ts';
+import { afterMsOf, clearMsOf, mayFire } from './kinds.ts';
 import type { Kind } from './kinds.ts';
 import { plainLine } from './plain-text.ts';
 import type { Judgement } from './rules/judge.ts';
@@ -16,6 +16,8 @@ export interface Observation {
   readonly alert: Alert;
   /** When it was last seen to stop being inhibited; 0 = it has never been. */
   readonly freedAtMs: Ms;
+  /** Set if the alert is firing and its condition has ended: since when. */
+  readonly endedAtMs?: Ms;
 }
 
 export type AlertChange =
@@ -74,6 +76,16 @@ function observe(input: PlanInput, kind: Kind, condition: Condition, fired?: Ale
   return { alert, freedAtMs };
 }
 
+/** The observation of a firing alert whose condition has ended too recently to resolve it; else undefined. */
+function lingering(input: PlanInput, alert: Alert, verdict?: Verdict): Observation | undefined {
+  if (verdict === undefined || verdict.condition !== undefined || verdict.resolution)
+    return undefined;
+  const before = input.observations.find((one) => one.alert.id === alert.id);
+  const endedAtMs = Math.min(input.nowMs, before?.endedAtMs ?? Infinity);
+  if (endedAtMs + clearMsOf(input.tx, alert.kind as Kind) <= input.nowMs) return undefined;
+  return { alert: before?.alert ?? alert, freedAtMs: 0, endedAtMs };
+}
+
 export function planAlerts(input: PlanInput): AlertPlan {
   const { tx, nowMs, subject, judgement } = input;
   const verdicts: Readonly<Record<string, Verdict | undefined>> = judgement?.verdicts ?? {};
@@ -82,8 +94,16 @@ export function planAlerts(input: PlanInput): AlertPlan {
   const times: Ms[] = [];
   const firing = new Map<string, Alert>();
   for (const alert of tx.byIndex('alert', 'subject', subject)) {
-    const { condition, isUndecided = false } = verdicts[alert.kind] ?? {};
-    if (condition === undefined ? isUndecided : (condition.occurrence ?? '') === alert.occurrence) {
+    const verdict = verdicts[alert.kind];
+    const { condition, isUndecided = false } = verdict ?? {};
+    const holds =
+      condition === undefined ? isUndecided : (condition.occurrence ?? '') === alert.occurrence;
+    const ending = holds ? undefined : lingering(input, alert, verdict);
+    if (ending?.endedAtMs !== undefined) {
+      observations.push(ending);
+      times.push(ending.endedAtMs + clearMsOf(tx, alert.kind as Kind));
+    }
+    if (holds || ending !== undefined) {
       firing.set(alert.kind, alert);
       if (alert.firingSequence > 0) continue;
       const untilMs = silencedUntilMs(tx, alert, nowMs);
@@ -91,7 +111,8 @@ export function planAlerts(input: PlanInput): AlertPlan {
       else times.push(untilMs);
       continue;
     }
-    let resolution = condition === undefined ? '' : 'a later failure takes its place';
+    let resolution =
+      condition === undefined ? (verdict?.resolution ?? '') : 'a later failure takes its place';
     if (judgement === undefined) resolution = `the ${alert.object?.type} was removed`;
     changes.push({ kind: 'resolve', alert, resolution });
   }
@@ -102,6 +123,7 @@ export function planAlerts(input: PlanInput): AlertPlan {
     observations.push(observation);
     const { alert } = observation;
     if (firing.has(kind) || alert.state === AlertState.INHIBITED) continue;
+    if (!mayFire(tx, kind as Kind)) continue;
     if (alert.firedAtMs <= nowMs) changes.push({ kind: 'fire', alert });
     else times.push(alert.firedAtMs);
   }

@@ -86,7 +86,7 @@ function matcherOf(
   if (stack !== '') validateName('stack', 'stack name', stack);
   const what = hasObject ? objectMatcher(tx, objectType, objectRef) : { stack };
   const type = stack === '' ? objectType : 'stack';
-  const possible = kindsFor[type];
+  const possible = (kindsFor as Readonly<Record<string, readonly string[]>>)[type];
   if (kind !== '' && !(possible ?? [kind]).includes(checkedKind(kind)))
     throw new ClusterError(
       'INVALID_ARGUMENT',

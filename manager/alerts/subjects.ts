@@ -1,7 +1,9 @@
 /** Which objects have to be judged again after a change. */
 import { AlertState } from '#proto';
+import type { Node } from '#proto';
 import { subjectOf } from '../store/alert-keys.ts';
 import type { ReadTransaction, StoreEvent, TableName } from '../store/types.ts';
+import { isSame } from '../tasks/task-comparer.ts';
 import { isDown } from './rules/nodes.ts';
 
 const types = {
@@ -26,6 +28,9 @@ const groups = {
 
 export const everySubject = groups.everything;
 
+const hasOtherCopies = (node: Node, old: Node | undefined): boolean =>
+  !isSame(node.description?.volumeReport?.copies, old?.description?.volumeReport?.copies);
+
 export function subjectsOfEvent(event: StoreEvent): readonly string[] {
   switch (event.table) {
     case 'task':
@@ -37,6 +42,8 @@ export function subjectsOfEvent(event: StoreEvent): readonly string[] {
         subjects.push(groups.table('cluster'));
       if (kind === 'remove' || isDown(node) !== isDown(old))
         subjects.push(groups.servicesOfNode(node.id), groups.table('volume'));
+      else if (node.status?.state !== old?.status?.state || hasOtherCopies(node, old))
+        subjects.push(groups.table('volume'));
       return subjects;
     }
     case 'stack':
@@ -46,8 +53,9 @@ export function subjectsOfEvent(event: StoreEvent): readonly string[] {
     case 'certificate':
     case 'alertChannel':
       return [`${types[event.table]}/${event.object.id}`];
-    // The settings and the account of ACME, and the cluster version.
+    // The settings of ACME, the root, log drains, and the cluster version.
     case 'cluster':
+      return [groups.table('cluster'), groups.table('certificate'), groups.unwell];
     case 'issuer':
       return [groups.table('certificate'), groups.unwell];
     case 'alertRule':
@@ -74,6 +82,9 @@ export function* expand(
     for (const [table, name] of Object.entries(types))
       if (group === 'everything' || table === key)
         for (const { id } of tx.list(table as TableName)) yield `${name}/${id}`;
+    if (group === 'everything' || key === 'cluster')
+      for (const { logDrains } of tx.list('cluster'))
+        for (const { name } of logDrains) yield `log-drain/${name}`;
     if (group === 'table') return;
     yield* observed;
     for (const alert of tx.list('alert'))

@@ -175,7 +175,10 @@ export function decide(situation: Situation, before: Memory): Decision {
   else if (replicas > spec.max) steps.push(`the maximum is ${spec.max}`);
   replicas = Math.min(replicas, limit, spec.max);
 
-  const aboveMaxAtMs = proposal > spec.max ? nowMs : known.aboveMaxAtMs;
+  // A measurement that is missing does not show that the maximum is enough again.
+  const wasAbove = nowMs - known.aboveMaxAtMs <= Math.min(atMaxForMs, windows.downMs);
+  const isUnknown = wasAbove && situation.proposals.some(({ isPartial }) => isPartial);
+  const aboveMaxAtMs = proposal > spec.max || isUnknown ? nowMs : known.aboveMaxAtMs;
   const isAtMax =
     replicas === spec.max && nowMs - aboveMaxAtMs <= Math.min(atMaxForMs, windows.downMs);
   const proposals = withProposal(known, { atMs: nowMs, replicas: proposal }, windows);

@@ -146,6 +146,9 @@ function parse(certificatePem: Uint8Array): X509Certificate {
   }
 }
 
+/** When it expires, ms since the epoch. */
+export const certificateEndMs = (pem: Uint8Array): number => parse(pem).validToDate.getTime();
+
 /** The identity in a node certificate. INVALID_ARGUMENT when it is not a Tessera node certificate. */
 export function readNodeCertificate(certificatePem: Uint8Array): NodeIdentity & Validity {
   return identityOf(parse(certificatePem));

@@ -9,7 +9,7 @@ import {
   redactedText,
   RouteStatus,
 } from '#proto';
-import type { Endpoint, ListRoutesRequest, Node, Route, Service, Task } from '#proto';
+import type { Endpoint, ListRoutesRequest, Node, Route, RouteProbe, Service, Task } from '#proto';
 import { dataPathAddress, endpointOn, withoutPort } from '../dispatcher/network-content.ts';
 import { certificateStatus } from '../ingress/certificates/status.ts';
 import { gatewayRouteOf } from '../ingress/gateway-route.ts';
@@ -23,6 +23,8 @@ import { isWanted } from '../tasks/task-state.ts';
 const routesPerPage = 500;
 /** Nodes that are named for one route: usually all report the same. */
 const problemsMax = 20;
+const tasksPerPortMax = 8;
+const taskProbesMax = 250;
 
 const isReady = ({ status }: Node): boolean => status?.state === NodeState.READY;
 
@@ -52,6 +54,33 @@ export function readyTasks(tx: ReadTransaction, serviceId: string): readonly [Ta
     const endpoint = ingress && endpointOn(ingress.networkId, task, all);
     return endpoint?.isServing === true ? [[task, endpoint]] : [];
   });
+}
+
+export type ProbeTarget = Omit<RouteProbe, 'nodeId' | 'state'> & { readonly address: string };
+
+/** Addresses come only from the store: a caller cannot choose where nodes connect. */
+export function taskTargets(
+  tx: ReadTransaction,
+  serviceIds: readonly string[],
+): readonly ProbeTarget[] {
+  const ports = [...new Set(serviceIds)].flatMap((serviceId) => {
+    const routes = routesOf(tx.get('service', serviceId)).filter(({ redirect }) => !redirect);
+    return [...new Set(routes.map(({ targetPort }) => targetPort))].map((port) => ({
+      serviceId,
+      port,
+    }));
+  });
+  const count = Math.max(1, Math.min(tasksPerPortMax, Math.floor(taskProbesMax / ports.length)));
+  return ports.slice(0, taskProbesMax).flatMap(({ serviceId, port }) =>
+    readyTasks(tx, serviceId)
+      .slice(0, count)
+      .map(([{ serviceName, slot, nodeId }, { address }]) => ({
+        serviceId,
+        taskName: `${serviceName}.${slot || nodeId}`,
+        address: address.split('/')[0] ?? '',
+        port,
+      })),
+  );
 }
 
 function taskCounts(tx: ReadTransaction, service: Service | undefined): Partial<RouteStatus> {

@@ -16693,6 +16693,7 @@ export interface TaskRequests {
   readonly taskId: string;
   readonly requests: number;
   readonly errors: number;
+  readonly answered?: number | undefined;
 }
 export const TaskRequests: MessageCodec<TaskRequests> = {
   typeName: 'tessera.v1.TaskRequests',
@@ -16700,6 +16701,7 @@ export const TaskRequests: MessageCodec<TaskRequests> = {
     { name: 'taskId', number: 1, type: 'string', shape: 'one' },
     { name: 'requests', number: 2, type: 'uint64', shape: 'one' },
     { name: 'errors', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'answered', number: 4, type: 'uint64', shape: 'one' },
   ],
   create(init) {
     return { taskId: '', requests: 0, errors: 0, ...init };
@@ -16708,6 +16710,7 @@ export const TaskRequests: MessageCodec<TaskRequests> = {
     if (m.taskId !== '') w.uint32(10).string(m.taskId);
     if (m.requests !== 0) w.uint32(16).uint64(safe(m.requests, 'requests'));
     if (m.errors !== 0) w.uint32(24).uint64(safe(m.errors, 'errors'));
+    if (m.answered !== undefined) w.uint32(32).uint64(safe(m.answered, 'answered'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -16728,6 +16731,9 @@ export const TaskRequests: MessageCodec<TaskRequests> = {
           break;
         case 3:
           m.errors = toSafe(r.uint64(), 'errors');
+          break;
+        case 4:
+          m.answered = toSafe(r.uint64(), 'answered');
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -1,13 +1,14 @@
 /** A `StackWorld` whose leader also runs the alerts, with channels that record their messages. */
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { AlertChannelSpec, AlertState, AlertStateNames, ClusterSpec, ControlService } from '#proto';
-import type { Alert, Caller, ListAlertsResponse } from '#proto';
+import type { Alert, Caller, ListAlertsResponse, ProxyReport, WorkCheckProxy } from '#proto';
 import type { Message } from '#manager/alerts/channels/outbox';
 import type { SendFailure } from '#manager/alerts/channels/sender';
 import { Alerts } from '#manager/alerts/index';
-import type { Managers } from '#manager/alerts/rules/nodes';
+import type { Managers } from '#manager/alerts/rules/managers';
 import type { ControlHandlers } from '#manager/api/options';
 import type { LeaderLoop } from '#manager/loops/leader-loops';
+import type { MemberStatus } from '#manager/replication/replication-status';
 import { storeVersion } from '#manager/store/stored-versions';
 import { aCall, makeTestControl } from './control.ts';
 import { aCluster } from './objects.ts';
@@ -20,11 +21,28 @@ type Receiver = (signal: AbortSignal) => Promise<SendFailure | undefined> | Send
 export const hangs: Receiver = (signal) =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve({ error: 'aborted' })));
 
+/** Voting managers on n1, n2 and so on; the first leads. */
+export const members = (...reachable: readonly boolean[]): readonly MemberStatus[] =>
+  reachable.map((isReachable, at) => ({
+    raftId: at + 1,
+    nodeId: `n${at + 1}`,
+    address: '',
+    isVoter: true,
+    isLeader: at === 0,
+    isReachable,
+    isSilent: false,
+  }));
+
 const lineOf = ({ state, kind, object }: Alert): string =>
   `${AlertStateNames[state]?.toLowerCase()} ${kind} ${object?.name}`;
 
 export class AlertWorld extends StackWorld {
   managers: Managers = { members: [], needsQuorum: true };
+  /** What the nodes report about every log drain, by node: the error, or empty. */
+  readonly drainErrors = new Map<string, string>();
+  /** The answer of every ingress node. */
+  proxy: (request: WorkCheckProxy) => ProxyReport | undefined = () => undefined;
+  rootEndMs = Infinity;
   /** By channel name. */
   readonly receivers = new Map<string, Receiver>();
   readonly attempts: { channel: string; message: Message; isAccepted: boolean }[] = [];
@@ -35,6 +53,14 @@ export class AlertWorld extends StackWorld {
     log: silentLogger,
     metrics: silentMetrics,
     managers: () => this.managers,
+    drains: {
+      drainOf: (nodeId, name) => {
+        const error = this.drainErrors.get(nodeId);
+        return error === undefined ? undefined : { name, error, droppedBytes: 0 };
+      },
+    },
+    askProxy: (_, request) => Promise.resolve(this.proxy(request)),
+    certificateEndMs: () => this.rootEndMs,
     isLeader: () => true,
     sender: async ({ spec }, message, signal) => {
       const attempt = { channel: spec?.name ?? '', message, isAccepted: false };

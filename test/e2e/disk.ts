@@ -223,8 +223,14 @@ test.serial(
       daemon.text,
       /cannot write to the log of this manager: ENOSPC: no space left on device, \w+ '[^']+\/raft\/raft\/[^']+': free some space on that file system/,
     );
-    await disk.makeRoom();
+    // It now stays up without its manager, which starts when there is room.
     await daemon.start();
+    await poll('the error is reported', async () =>
+      /Error: +this manager does not run, because the disk .* is full/.test(
+        (await daemon.tsctl('info')).stdout,
+      ),
+    );
+    await disk.makeRoom();
     const services = await daemon.listed();
     for (const name of ['before', ...acknowledged]) t.true(services.includes(name), name);
     t.is((await daemon.create('after')).code, 0);

@@ -31,6 +31,8 @@ export interface HostFacts {
   /** Whether bridged packets can pass the IP rules (br_netfilter). */
   readonly hasBridgeFilter: boolean;
   readonly disks: readonly Disk[];
+  /** Other disks, which hold only volumes. */
+  readonly volumeDisks?: readonly Disk[];
   /** Undefined if the host does not report it. */
   readonly load?: HostLoad | undefined;
 }
@@ -84,6 +86,8 @@ function containerd({ containerdError }: HostFacts): readonly HostProblem[] {
   ];
 }
 
+const readOnlyRemedy = "check 'dmesg' for the reason, repair it and mount it writable";
+
 function diskProblem(disk: Disk): readonly HostProblem[] {
   const { path, isReadOnly, sizeBytes, availableBytes } = disk;
   if (isReadOnly)
@@ -91,7 +95,7 @@ function diskProblem(disk: Disk): readonly HostProblem[] {
       HostProblem.create({
         code: 'disk',
         what: `the file system of ${path} is read-only`,
-        remedy: "check 'dmesg' for the reason, repair it and mount it writable",
+        remedy: readOnlyRemedy,
         impact: ALL_TASKS,
       }),
     ];
@@ -104,6 +108,18 @@ function diskProblem(disk: Disk): readonly HostProblem[] {
       impact: ALL_TASKS,
     }),
   ];
+}
+
+/** Only a warning: tasks without volumes still run, and a database must be able to start, to delete data. */
+export function volumeDiskProblem({ path, isReadOnly }: Disk): HostProblem {
+  return HostProblem.create({
+    code: 'disk',
+    what: `the disk of the volumes in ${path} is ${isReadOnly ? 'read-only' : 'full, or nearly so'}`,
+    remedy: isReadOnly
+      ? readOnlyRemedy
+      : "enlarge the disk, delete data, or move a volume with 'tsctl volume move VOLUME NODE'",
+    impact: WARNING,
+  });
 }
 
 function missing({ missingTools }: HostFacts): readonly HostProblem[] {

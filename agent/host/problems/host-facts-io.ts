@@ -1,6 +1,6 @@
 /** Collects host facts: programs, kernel features, disks, load, containerd. */
 import { constants } from 'node:fs';
-import { access, readFile, statfs } from 'node:fs/promises';
+import { access, readFile, realpath, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '#lib';
 import type { Ms } from '#lib';
@@ -18,6 +18,8 @@ export interface HostFactsOptions {
   readonly containerdSocket: string;
   /** Directories whose disks are checked; missing ones are ignored. */
   readonly directories: readonly string[];
+  /** It, and the local disks that are mounted in it, may be other disks. */
+  readonly volumesDirectory: string;
 }
 
 /** The first call loads missing kernel modules. */
@@ -49,6 +51,7 @@ export function hostFacts(options: HostFactsOptions): () => Promise<HostFacts> {
       hasOverlayfs: overlayfs,
       hasBridgeFilter: bridgeFilter,
       disks: disks.filter((disk) => disk !== undefined),
+      volumeDisks: await volumeDisks(options),
       load,
     };
   };
@@ -108,15 +111,40 @@ async function kernelHasVxlan(): Promise<boolean> {
 
 async function diskOf(path: string): Promise<Disk | undefined> {
   try {
-    const { blocks, bavail, bsize } = await statfs(path);
+    const { blocks, bavail, bsize, files, ffree } = await statfs(path);
     const isReadOnly = await access(path, constants.W_OK).then(
       () => false,
       (error: unknown) => (error as NodeJS.ErrnoException).code === 'EROFS',
     );
-    return { path, isReadOnly, sizeBytes: blocks * bsize, availableBytes: bavail * bsize };
+    // Without inodes, no file can be created.
+    const availableBytes = files > 0 && ffree === 0 ? 0 : bavail * bsize;
+    return { path, isReadOnly, sizeBytes: blocks * bsize, availableBytes };
   } catch {
     return undefined;
   }
+}
+
+const volumeDisksMax = 64;
+/** Network file systems are left out, since reading them can hang. */
+const localMount = /^\S+ (\S+) (?:ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|tmpfs) /gm;
+
+async function volumeDisks(options: HostFactsOptions): Promise<readonly Disk[]> {
+  const root = await realpath(options.volumesDirectory).catch(() => undefined);
+  if (root === undefined) return [];
+  const mounted = [...(await read('/proc/self/mounts')).matchAll(localMount)]
+    .map(([, path = '']) => path.replaceAll('\\040', ' '))
+    .filter((path) => path.startsWith(`${root}/`));
+  const deviceOf = async (path: string) => (await stat(path).catch(() => undefined))?.dev;
+  const seen = new Set(await Promise.all(options.directories.map(deviceOf)));
+  const disks: Disk[] = [];
+  for (const path of [root, ...mounted.slice(0, volumeDisksMax)]) {
+    const device = await deviceOf(path);
+    const disk = seen.has(device) ? undefined : await diskOf(path);
+    seen.add(device);
+    // A single volume may be mounted read-only on purpose.
+    if (disk !== undefined && (path === root || !disk.isReadOnly)) disks.push(disk);
+  }
+  return disks;
 }
 
 const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');

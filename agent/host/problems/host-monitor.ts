@@ -2,9 +2,9 @@ import type { Clock, Logger, Metrics, Ms, Timer } from '#lib';
 import { deferred, messageOf } from '#lib';
 import { HostProblemImpact } from '#proto';
 import type { HostProblem, NodePressure } from '#proto';
-import { findProblems, problemText } from './findings.ts';
-import type { HostFacts } from './findings.ts';
-import { nextPressures } from './pressure.ts';
+import { findProblems, problemText, volumeDiskProblem } from './findings.ts';
+import type { Disk, HostFacts } from './findings.ts';
+import { nextPressures, troubledVolumeDisks } from './pressure.ts';
 import type { PressureState } from './pressure.ts';
 import { RejectedTables } from './rejected-tables.ts';
 import type { OnTableWritten, TableName } from './rejected-tables.ts';
@@ -24,6 +24,7 @@ export class HostMonitor {
   readonly #options: HostMonitorOptions;
   #facts: HostFacts | undefined;
   #pressures: readonly PressureState[] = [];
+  #volumeDisks: readonly Disk[] = [];
   #clockAheadMs: Ms = 0;
   #logged = '';
   #timer: Timer | undefined;
@@ -50,7 +51,10 @@ export class HostMonitor {
   /** Worst first; none before the first check. */
   get problems(): readonly HostProblem[] {
     if (this.#facts === undefined) return [];
-    const found = findProblems(this.#facts, this.#clockAheadMs);
+    const found = [
+      ...findProblems(this.#facts, this.#clockAheadMs),
+      ...this.#volumeDisks.map(volumeDiskProblem),
+    ];
     if (this.#facts.missingTools.includes('nft')) return found;
     return [...found, ...this.#tables.problems].toSorted((a, b) => b.impact - a.impact);
   }
@@ -112,6 +116,7 @@ export class HostMonitor {
       log.warn('host check failed', { err: messageOf(error) });
       return;
     }
+    this.#volumeDisks = troubledVolumeDisks(this.#volumeDisks, this.#facts);
     const before = this.#pressures;
     this.#pressures = nextPressures(before, this.#facts, clock.monotonic());
     for (const { pressure } of this.#pressures)

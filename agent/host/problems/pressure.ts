@@ -61,6 +61,14 @@ const isDiskShort = ({ sizeBytes, availableBytes }: Disk, side: 'begin' | 'end')
   percent(availableBytes, sizeBytes) < limits.diskAvailablePercent[side] &&
   availableBytes < limits.diskAvailableBytes[side];
 
+/** The disks of volumes that are short of space or read-only, after a check. `before`: the previous result. */
+export const troubledVolumeDisks = (before: readonly Disk[], facts: HostFacts): readonly Disk[] =>
+  (facts.volumeDisks ?? []).filter(
+    (disk) =>
+      disk.isReadOnly ||
+      isDiskShort(disk, before.some(({ path }) => path === disk.path) ? 'end' : 'begin'),
+  );
+
 /** The pressures after a check. Ongoing ones keep their message. */
 export function nextPressures(
   before: readonly PressureState[],

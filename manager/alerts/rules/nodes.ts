@@ -1,20 +1,39 @@
-/** The rules for nodes and for the group of managers. Pure. */
-import type { Ms } from '#lib';
-import { Availability, NodeState, PressureKind } from '#proto';
-import type { Node } from '#proto';
-import type { ReplicationStatus } from '../../replication/replication-status.ts';
+/** The rules for nodes. Pure. */
+import { Availability, HostProblemImpact, NodeState, PressureKind, onlyCopiesText } from '#proto';
+import type { HostProblem, Node } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { isStopped, isWanted } from '../../tasks/task-state.ts';
+import { nodeDataOf } from '../../volumes/node-data.ts';
 import { hostOf, namesText, well } from './verdict.ts';
 import type { Verdict, Verdicts } from './verdict.ts';
 
-/** Whether a manager answers is not in the store, so it is polled. */
-const managersPollMs: Ms = 5_000;
-
 export const isDown = (node: Node | undefined): boolean => node?.status?.state === NodeState.DOWN;
 
+function diskTroubleOf({ description }: Node): Pick<HostProblem, 'what' | 'remedy'> | undefined {
+  const pressure = description?.pressures.find(({ kind }) => kind === PressureKind.DISK);
+  const remedy = "free disk space; 'tsctl image prune' removes unused images";
+  const problem = description?.problems.find(({ code }) => code === 'disk');
+  return problem ?? (pressure && { what: pressure.what, remedy });
+}
+
+/** For the cause of another alert, since a full disk can stop tesserad; empty if the disk was well. */
+export function diskNote(node: Node): string {
+  const trouble = diskTroubleOf(node);
+  return trouble === undefined ? '' : `; ${hostOf(node)} last reported that ${trouble.what}`;
+}
+
+/** `node rm` refuses a manager, and a node with the only copy of a volume. */
+function removalText(tx: ReadTransaction, node: Node): string {
+  const host = hostOf(node);
+  const demote = node.managerStatus === undefined ? '' : `'tsctl node demote ${host}', then `;
+  const data = onlyCopiesText(nodeDataOf(tx, node.id));
+  return data === ''
+    ? `run ${demote}'tsctl node rm ${host}'`
+    : `run ${demote}'tsctl node rm --force ${host}', which gives up ${data}`;
+}
+
 function nodeDown(tx: ReadTransaction, node: Node): Verdict {
-  if (!isDown(node)) return well;
+  if (!isDown(node)) return { isUndecided: node.status?.state !== NodeState.READY };
   const host = hostOf(node);
   const tasks = [...tx.tasksOfNode(node.id)].filter((task) => !isStopped(task));
   const waiting = tasks.filter((task) => isWanted(task) && task.slot > 0);
@@ -30,25 +49,44 @@ function nodeDown(tx: ReadTransaction, node: Node): Verdict {
     condition: {
       isCritical: node.spec?.availability !== Availability.DRAIN || waiting.length > 0,
       summary: `node ${host} is down`,
-      cause,
-      remedy: `check the host, its network and its tesserad; if it is gone for good, run 'tsctl node rm ${host}'`,
+      cause: cause + diskNote(node),
+      remedy: `check the host, its network and its tesserad; if it is gone for good, ${removalText(tx, node)}`,
       sinceMs: node.status?.changedAtMs,
     },
   };
 }
 
 function diskFilling(node: Node): Verdict {
-  const host = hostOf(node);
-  const problem = node.description?.problems.find(({ code }) => code === 'disk');
-  const pressure = node.description?.pressures.find(({ kind }) => kind === PressureKind.DISK);
-  const cause = (problem ?? pressure)?.what;
-  if (cause === undefined) return well;
+  const trouble = diskTroubleOf(node);
+  if (trouble === undefined) return well;
   return {
     condition: {
       isCritical: true,
-      summary: `node ${host} is running out of disk space`,
-      cause,
-      remedy: problem?.remedy ?? "free disk space; 'tsctl image prune' removes unused images",
+      summary: `node ${hostOf(node)} is running out of disk space`,
+      cause: trouble.what,
+      remedy: trouble.remedy,
+      isInhibited: isDown(node),
+    },
+  };
+}
+
+/** Warnings that stop requests, or soon let certificates be rejected. */
+const urgentWarnings: ReadonlySet<string> = new Set(['proxy', 'clock']);
+
+function nodeProblem(node: Node): Verdict {
+  const problems = (node.description?.problems ?? []).filter(
+    ({ code, impact }) =>
+      code !== 'disk' && (impact > HostProblemImpact.WARNING || urgentWarnings.has(code)),
+  );
+  const [worst] = problems;
+  if (worst === undefined) return well;
+  const host = hostOf(node);
+  return {
+    condition: {
+      isCritical: problems.some(({ code }) => code !== 'clock'),
+      summary: `node ${host} has a problem`,
+      cause: problems.map(({ what }) => what).join('; '),
+      remedy: `on ${host}, ${worst.remedy}`,
       isInhibited: isDown(node),
     },
   };
@@ -73,28 +111,5 @@ export const judgeNode = (tx: ReadTransaction, node: Node): Verdicts => ({
   'node-down': nodeDown(tx, node),
   'disk-filling': diskFilling(node),
   'node-pressure': nodePressure(node),
+  'node-problem': nodeProblem(node),
 });
-
-export type Managers = Pick<ReplicationStatus, 'members' | 'needsQuorum'>;
-
-export function judgeManagers(tx: ReadTransaction, managers: Managers, nowMs: Ms): Verdicts {
-  if (managers.members.length < 2) return {};
-  const recheckAtMs = nowMs + managersPollMs;
-  const voters = managers.members.filter(({ isVoter }) => isVoter);
-  const lost = voters.filter(({ isReachable, isSilent }) => !isReachable || isSilent);
-  const reachable = voters.length - lost.length;
-  const needed = managers.needsQuorum ? Math.floor(voters.length / 2) + 1 : 1;
-  if (lost.length === 0 || reachable > needed) return { 'quorum-at-risk': { recheckAtMs } };
-  const nodes = lost.flatMap(({ nodeId }) => tx.get('node', nodeId) ?? []);
-  const downSince = nodes.filter(isDown).map(({ status }) => status?.changedAtMs ?? 0);
-  const condition = {
-    isCritical: true,
-    summary: 'the cluster would stop if one more manager were lost',
-    cause: `${reachable} of ${voters.length} managers can be reached, and ${namesText(nodes.map(hostOf)) || 'the others'} cannot`,
-    remedy:
-      "bring the managers back, or replace them with 'tsctl node demote' and 'tsctl node promote'; see 'tsctl cluster status'",
-    // The time of node-down, so that a lost manager is one message.
-    sinceMs: downSince.length === lost.length ? Math.max(...downSince) : undefined,
-  };
-  return { 'quorum-at-risk': { condition, recheckAtMs } };
-}

@@ -1,46 +1,31 @@
-/** The rules for services and jobs. Pure. */
-import { humanMemory, shortId } from '#lib';
+/** The rules for services. Pure. */
+import { humanMemory } from '#lib';
 import type { Ms } from '#lib';
-import {
-  ConcurrencyPolicy,
-  JobRun,
-  JobRunState,
-  TaskState,
-  TaskStateNames,
-  resourcesOf,
-} from '#proto';
-import type { Service, Task, TaskSpec } from '#proto';
+import { TaskState, resourcesOf } from '#proto';
+import type { Service, TaskSpec } from '#proto';
+import { routesOf } from '../../store/route-keys.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { isWaiting } from '../../tasks/dependencies.ts';
-import { isHalted } from '../../tasks/halted.ts';
-import { isJob, runsKeptOf, scheduleOf } from '../../tasks/job-config.ts';
+import { isSkipped } from '../../tasks/halted.ts';
+import { isJob } from '../../tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../../tasks/service-config.ts';
 import { slotKeyOf } from '../../tasks/slot.ts';
-import { areSameDigests, isSame } from '../../tasks/task-comparer.ts';
-import { changedAtMs, isRunning, isUnready, stateOf } from '../../tasks/task-state.ts';
+import { changedAtMs } from '../../tasks/task-state.ts';
 import { isUpdating } from '../../tasks/update-state.ts';
-import { hourMs } from '../kinds.ts';
-import { isPartOfDeployment, updateFailed } from './deployments.ts';
-import { wasOutOfMemory } from './task-tally.ts';
+import { hourMs, kindsFor } from '../kinds.ts';
+import { crashLoop } from './crashes.ts';
+import { updateFailed } from './deployments.ts';
+import { judgeJob } from './jobs.ts';
 import type { SlotTally, TaskTally } from './task-tally.ts';
-import { hostOf, namesText, well } from './verdict.ts';
+import { endedBy, firingAlert, hostOf, namesText, taskName, taskText, well } from './verdict.ts';
 import type { Verdict, Verdicts } from './verdict.ts';
 
 /** Kills that are closer together than this are one alert. */
 const outOfMemoryLastsMs: Ms = hourMs;
 
 const nameOf = ({ spec }: Service): string => spec?.name ?? '';
-const taskName = ({ serviceName, slot, nodeId }: Task): string =>
-  `${serviceName}.${slot || shortId(nodeId)}`;
 const memoryLimitOf = (spec: TaskSpec | undefined): number =>
   spec?.resources?.limits?.memoryBytes ?? 0;
-
-function taskText(task: Task): string {
-  if (isUnready(task)) return `task ${taskName(task)} fails its readiness check`;
-  const state = TaskStateNames[stateOf(task)]?.toLowerCase();
-  const detail = task.status?.error || task.status?.message;
-  return `task ${taskName(task)} is in the state ${state}${detail ? `: ${detail}` : ''}`;
-}
 
 /** The state of a task that waits to restart says nothing, unlike the failure before it. */
 function slotText({ newest, lastUsed }: SlotTally, { lastEnded }: TaskTally): string {
@@ -52,27 +37,14 @@ function slotText({ newest, lastUsed }: SlotTally, { lastEnded }: TaskTally): st
     : taskText(newest);
 }
 
-/** Whether a rollback would give the service other tasks. */
-const hasOtherVersion = ({
-  spec,
-  previousSpec,
-  imageDigests,
-  previousImageDigests,
-}: Service): boolean =>
-  previousSpec !== undefined &&
-  !(isSame(previousSpec.task, spec?.task) && areSameDigests(previousImageDigests, imageDigests));
-
 function outOfMemory(tx: ReadTransaction, service: Service, tally: TaskTally, nowMs: Ms): Verdict {
   const { lastOutOfMemory: task } = tally;
   const limit = memoryLimitOf(service.spec?.task);
   const occurrence = String(limit);
   if (task === undefined) {
     // The task may have been deleted before this leader was elected.
-    const firing = [...tx.byIndex('alert', 'subject', `service/${service.id}`)];
-    const fired = firing.find(
-      (one) => one.kind === 'out-of-memory' && one.occurrence === occurrence,
-    );
-    const untilMs = fired === undefined ? 0 : fired.firedAtMs + outOfMemoryLastsMs;
+    const fired = firingAlert(tx, `service/${service.id}`, 'out-of-memory');
+    const untilMs = fired?.occurrence === occurrence ? fired.firedAtMs + outOfMemoryLastsMs : 0;
     return untilMs > nowMs ? { isUndecided: true, recheckAtMs: untilMs } : well;
   }
   if (memoryLimitOf(task.spec) !== limit) return well;
@@ -98,38 +70,14 @@ function outOfMemory(tx: ReadTransaction, service: Service, tally: TaskTally, no
   return { condition, recheckAtMs };
 }
 
-function crashLoop(
-  service: Service,
-  tally: TaskTally,
-  isShortOfMemory: boolean,
-  nowMs: Ms,
-): Verdict {
-  const { tasks, recheckAtMs } = tally.loops(nowMs);
-  const [task] = tasks;
-  if (task === undefined) return well;
-  const name = nameOf(service);
-  const { lastEnded } = tally;
-  const reason = lastEnded?.status?.error || lastEnded?.status?.message;
-  const who = tasks.length > 1 ? `${tasks.length} tasks have` : `task ${taskName(task)} has`;
-  const times = tasks.length > 1 ? 'several' : task.restartCount;
-  const undo = hasOtherVersion(service)
-    ? `; 'tsctl service rollback ${name}' undoes the last update`
-    : '';
-  const condition = {
-    isCritical: tally.servingCount <= tasks.filter(isRunning).length,
-    summary: `service ${name} keeps crashing`,
-    cause: `${who} failed ${times} times in a row${reason ? `: ${reason}` : ''}`,
-    remedy: `read its output with 'tsctl service logs ${name}'${undo}`,
-    isInhibited: isShortOfMemory && (lastEnded === undefined || wasOutOfMemory(lastEnded)),
-  };
-  return { condition, recheckAtMs };
-}
-
 function tooFewReplicas(service: Service, tally: TaskTally, isLooping: boolean): Verdict {
   const { servingCount } = tally;
   const { doneCount, short: idle } = tally.idleSlots();
   const short = isGlobal(service) ? idle.filter(({ isWanted }) => isWanted) : idle;
   const desired = isGlobal(service) ? servingCount + short.length : replicasOf(service) - doneCount;
+  if (desired === 0 && doneCount === 0)
+    // The last node of a global service may have been removed.
+    return isGlobal(service) ? { isUndecided: true } : { resolution: 'it was scaled to 0' };
   if (servingCount >= desired) return well;
   const name = nameOf(service);
   const lost = short.flatMap(({ lostWith }) => lostWith ?? []);
@@ -162,61 +110,36 @@ function autoscalerAtMax(service: Service): Verdict {
     condition: {
       summary: `service ${name} is at its maximum of ${max} replicas`,
       cause: 'its load needs more replicas than the autoscaler may start',
-      remedy: `see 'tsctl why ${name}', and raise max with 'tsctl service update --autoscale'`,
+      remedy: `see 'tsctl why ${name}', and raise max with 'tsctl service update --autoscale max=N ${name}'`,
       sinceMs,
     },
   };
 }
 
-/** The newest run that has ended; undefined if none has, or its outcome is no longer known. */
-function lastResultOf({ spec, jobStatus }: Service): JobRun | undefined {
-  const { RUNNING, COMPLETE, FAILED } = JobRunState;
-  const { runs = [], lastRun = 0 } = jobStatus ?? {};
-  const listed = runs.findLast(({ state }) => state !== RUNNING);
-  const active = runs.filter(
-    ({ state, number }) => state === RUNNING && number > (listed?.number ?? 0),
-  );
-  const number = lastRun - active.length;
-  const schedule = scheduleOf(spec);
-  if (schedule === undefined || number <= (listed?.number ?? 0)) return listed;
-  // A later run was not kept, which tells its outcome if those with the other outcome are.
-  const kept = runsKeptOf(schedule);
-  if (kept.completed === 0) return JobRun.create({ number, state: COMPLETE });
-  const mayBeDropped =
-    spec?.job?.ttlMs !== undefined || schedule.concurrency === ConcurrencyPolicy.REPLACE;
-  return kept.failed === 0 && !mayBeDropped ? JobRun.create({ number, state: FAILED }) : listed;
+export interface ServiceFacts {
+  readonly tx: ReadTransaction;
+  readonly nowMs: Ms;
+  /** The verdict on its routes, if it has any. */
+  readonly routes: (serviceId: string) => Verdict;
 }
 
-function jobFailed(tx: ReadTransaction, service: Service): Verdict {
-  const run = lastResultOf(service);
-  if (run?.state !== JobRunState.FAILED) return { isUndecided: run === undefined };
-  const name = nameOf(service);
-  return {
-    condition: {
-      summary: `job ${name} has failed`,
-      cause: `run ${run.number} has failed${run.message && `: ${run.message}`}`,
-      remedy: `read its output with 'tsctl service logs ${name}', and run it again with 'tsctl service trigger ${name}'`,
-      isInhibited: scheduleOf(service.spec) === undefined && isPartOfDeployment(tx, service),
-    },
-  };
-}
-
-export function judgeService(
-  tx: ReadTransaction,
-  service: Service,
-  tally: TaskTally,
-  nowMs: Ms,
-): Verdicts {
+export function judgeService(service: Service, tally: TaskTally, facts: ServiceFacts): Verdicts {
+  const { tx, nowMs } = facts;
   // Somebody is watching the tasks of `tsctl run`.
   if (service.spec?.task?.containers.some(({ isAttached }) => isAttached) === true) return {};
   const memory = outOfMemory(tx, service, tally, nowMs);
-  if (isJob(service)) return { 'out-of-memory': memory, 'job-failed': jobFailed(tx, service) };
-  if (isHalted(service)) return {};
-  const loop = crashLoop(service, tally, memory.condition !== undefined, nowMs);
+  if (isJob(service)) return { 'out-of-memory': memory, ...judgeJob(tx, service, tally, nowMs) };
+  if (service.isStopped) return endedBy(kindsFor.service, 'its stack was stopped');
+  if (isSkipped(service)) return {};
+  const isShortOfMemory = memory.condition !== undefined;
+  const hasFired = firingAlert(tx, `service/${service.id}`, 'crash-loop') !== undefined;
+  const loop = crashLoop(service, tally, { hasFired, isShortOfMemory, nowMs });
   return {
     'out-of-memory': memory,
     'crash-loop': loop,
     'too-few-replicas': tooFewReplicas(service, tally, loop.condition !== undefined),
+    'route-failing':
+      routesOf(service).length > 0 ? facts.routes(service.id) : { resolution: 'it has no route' },
     'autoscaler-at-max': autoscalerAtMax(service),
     'deployment-failed': updateFailed(tx, service, tally, nowMs),
   };

@@ -1,8 +1,7 @@
 /** What the rules need to know about the tasks of a service. Tasks are added one by one, so that the caller can pause. */
 import type { Ms } from '#lib';
-import { RestartCondition, TaskState, restartConfigOf, stableAfterMs } from '#proto';
+import { RestartCondition, TaskState, restartConfigOf } from '#proto';
 import type { Node, Service, Task } from '#proto';
-import { ranSinceMs } from '../../orchestrator/restart.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { bySuccession, slotKeyOf } from '../../tasks/slot.ts';
 import {
@@ -10,14 +9,13 @@ import {
   isEndedByItself,
   isRunning,
   isStopped,
-  isWaitingForNode,
   isWanted,
   stateOf,
 } from '../../tasks/task-state.ts';
 import { isDown } from './nodes.ts';
 
-/** Failures in a row that make a crash loop. */
-const loopFailuresMin = 3;
+/** Failures that make a crash loop. */
+export const failuresMin = 3;
 
 export interface SlotTally {
   newest: Task;
@@ -27,7 +25,12 @@ export interface SlotTally {
   lostWith?: Node | undefined;
   isWanted: boolean;
   isServing: boolean;
+  /** When its tasks of the current spec, or their containers, have failed; in any order. */
+  readonly failedAtMs: Ms[];
 }
+
+export const hasFailed = (task: Task): boolean =>
+  isEndedByItself(task) && stateOf(task) !== TaskState.COMPLETE;
 
 export const wasOutOfMemory = (task: Task): boolean =>
   stateOf(task) === TaskState.FAILED &&
@@ -37,22 +40,9 @@ const later = (task: Task, other: Task | undefined): Task =>
   other === undefined || changedAtMs(task) >= changedAtMs(other) ? task : other;
 
 /** Its task has completed, and is not meant to run again. */
-const isDone = ({ newest }: SlotTally): boolean =>
+export const isDone = ({ newest }: SlotTally): boolean =>
   stateOf(newest) === TaskState.COMPLETE &&
   restartConfigOf(newest.spec).condition !== RestartCondition.ANY;
-
-/** Until when the slot counts as crash-looping if nothing changes; 0 = it does not. */
-function loopsUntilMs(slot: SlotTally): Ms {
-  const { newest: task } = slot;
-  if (task.restartCount < loopFailuresMin || slot.lostWith !== undefined || isDone(slot)) return 0;
-  // A task inherits the count from one that the cluster has stopped.
-  if (isWaitingForNode(task) && task.status?.error) return 0;
-  if (!isWanted(task) && !isEndedByItself(task)) return 0;
-  if (!task.status?.runningAtMs) return Infinity;
-  const atMs = ranSinceMs(task) + stableAfterMs(restartConfigOf(task.spec), task.restartCount);
-  if (!isStopped(task)) return atMs;
-  return changedAtMs(task) < atMs ? Infinity : 0;
-}
 
 export class TaskTally {
   /** The task that most recently ended by itself. */
@@ -60,26 +50,53 @@ export class TaskTally {
   lastOutOfMemory: Task | undefined;
   /** A task of an earlier spec is still meant to run. */
   hasOutdated = false;
+  /** When the first of the tasks that serve clients began to run. */
+  servingSinceMs: Ms = Infinity;
+  /** When a task last completed, and when a task or a container last failed; 0 = never. */
+  completedAtMs: Ms = 0;
+  failedAtMs: Ms = 0;
+  /** The tasks of a job that are still to complete. */
+  readonly jobTasks: Task[] = [];
+  /** Slots that have had enough failures for a crash loop. */
+  readonly restarted = new Set<SlotTally>();
   readonly #tx: ReadTransaction;
   readonly #service: Service;
   readonly #slots = new Map<string, SlotTally>();
   readonly #unwell = new Set<SlotTally>();
-  readonly #restarted = new Set<SlotTally>();
 
-  /** `outOfMemory`: a killed task that the store may no longer have. */
-  constructor(tx: ReadTransaction, service: Service, outOfMemory?: Task) {
+  constructor(tx: ReadTransaction, service: Service) {
     this.#tx = tx;
     this.#service = service;
-    this.lastOutOfMemory = outOfMemory;
   }
 
   add(task: Task): void {
+    if (task.jobRun === 0 && task.desiredState < TaskState.REMOVE) this.#addToSlot(task);
+    if (task.jobRun > 0 && isWanted(task) && !isStopped(task)) this.jobTasks.push(task);
+    this.addEnds(task);
+  }
+
+  /** Counts only how it has ended or failed. Call last for tasks that the store no longer has. */
+  addEnds(task: Task): void {
     if (isEndedByItself(task)) this.lastEnded = later(task, this.lastEnded);
     if (wasOutOfMemory(task)) this.lastOutOfMemory = later(task, this.lastOutOfMemory);
-    if (task.desiredState >= TaskState.REMOVE || task.jobRun > 0) return;
-    const key = slotKeyOf(task);
-    const slot = this.#slots.get(key) ?? { newest: task, isWanted: false, isServing: false };
-    this.#slots.set(key, slot);
+    if (stateOf(task) === TaskState.COMPLETE)
+      this.completedAtMs = Math.max(this.completedAtMs, changedAtMs(task));
+    const inPlace = task.status?.localRestarts?.endedAtMs ?? [];
+    if (!hasFailed(task) && inPlace.length === 0) return;
+    const times = hasFailed(task) ? [...inPlace, changedAtMs(task)] : inPlace;
+    this.failedAtMs = Math.max(this.failedAtMs, ...times);
+    const slot = this.#slots.get(slotKeyOf(task));
+    if (slot === undefined || task.specVersion !== this.#service.specVersion) return;
+    if (slot.failedAtMs.push(...times) >= failuresMin) this.restarted.add(slot);
+  }
+
+  #addToSlot(task: Task): void {
+    const slot = this.#slots.getOrInsertComputed(slotKeyOf(task), () => ({
+      newest: task,
+      isWanted: false,
+      isServing: false,
+      failedAtMs: [],
+    }));
     if (bySuccession(task, slot.newest) > 0) slot.newest = task;
     const node = isStopped(task) ? undefined : this.#tx.get('node', task.nodeId);
     const isLost = isDown(node);
@@ -90,12 +107,15 @@ export class TaskTally {
     }
     if (isWanted(task)) {
       slot.isWanted = true;
-      slot.isServing ||= isRunning(task) && !isLost;
+      if (isRunning(task) && !isLost) {
+        slot.isServing = true;
+        this.servingSinceMs = Math.min(this.servingSinceMs, task.status?.runningAtMs ?? 0);
+      }
       this.hasOutdated ||= task.specVersion !== this.#service.specVersion;
     }
     if (slot.isServing) this.#unwell.delete(slot);
     else this.#unwell.add(slot);
-    if (task.restartCount >= loopFailuresMin) this.#restarted.add(slot);
+    if (task.restartCount >= failuresMin) this.restarted.add(slot);
   }
 
   /** Slots with a task that serves clients. */
@@ -107,18 +127,5 @@ export class TaskTally {
   idleSlots(): { readonly doneCount: number; readonly short: readonly SlotTally[] } {
     const short = [...this.#unwell].filter((slot) => !isDone(slot));
     return { doneCount: this.#unwell.size - short.length, short };
-  }
-
-  /** The newest tasks of crash-looping slots, and when the first of them will count as stable. */
-  loops(nowMs: Ms): { readonly tasks: readonly Task[]; readonly recheckAtMs: Ms } {
-    const tasks: Task[] = [];
-    let recheckAtMs = Infinity;
-    for (const slot of this.#restarted) {
-      const untilMs = loopsUntilMs(slot);
-      if (untilMs <= nowMs) continue;
-      tasks.push(slot.newest);
-      recheckAtMs = Math.min(recheckAtMs, untilMs);
-    }
-    return { tasks, recheckAtMs };
   }
 }

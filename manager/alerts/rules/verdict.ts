@@ -1,6 +1,10 @@
 /** What a rule says about one object. */
+import { shortId } from '#lib';
 import type { Ms } from '#lib';
-import type { Node } from '#proto';
+import { TaskStateNames } from '#proto';
+import type { Alert, Node, Task } from '#proto';
+import type { ReadTransaction } from '../../store/types.ts';
+import { isUnready, stateOf } from '../../tasks/task-state.ts';
 import type { Kind } from '../kinds.ts';
 
 export interface Condition {
@@ -22,6 +26,8 @@ export interface Verdict {
   readonly condition?: Condition;
   /** Without a condition: an alert that has fired is not resolved yet. */
   readonly isUndecided?: boolean;
+  /** Without a condition: why it has ended, if that is not because things work again. It ends an alert at once. */
+  readonly resolution?: string;
   /** When the verdict may change although the state does not. */
   readonly recheckAtMs?: Ms;
 }
@@ -30,6 +36,22 @@ export interface Verdict {
 export type Verdicts = Readonly<Partial<Record<Kind, Verdict>>>;
 
 export const well: Verdict = {};
+
+export const endedBy = (kinds: readonly Kind[], resolution: string): Verdicts =>
+  Object.fromEntries(kinds.map((kind) => [kind, { resolution }]));
+
+export const firingAlert = (tx: ReadTransaction, subject: string, kind: Kind): Alert | undefined =>
+  [...tx.byIndex('alert', 'subject', subject)].find((alert) => alert.kind === kind);
+
+export const taskName = ({ serviceName, slot, nodeId }: Task): string =>
+  `${serviceName}.${slot || shortId(nodeId)}`;
+
+export function taskText(task: Task): string {
+  if (isUnready(task)) return `task ${taskName(task)} fails its readiness check`;
+  const state = TaskStateNames[stateOf(task)]?.toLowerCase();
+  const detail = task.status?.error || task.status?.message;
+  return `task ${taskName(task)} is in the state ${state}${detail ? `: ${detail}` : ''}`;
+}
 
 export const hostOf = ({ id, description }: Node): string => description?.hostname || id;
 

@@ -223,7 +223,7 @@ export const withMessages = {
     };
   },
   alert: (alert: Alert, rewrite: Rewrite): Alert =>
-    alert.object?.type === 'service' || alert.object?.type === 'stack'
+    ['service', 'stack', 'log-drain'].includes(alert.object?.type ?? '')
       ? { ...alert, cause: afterColon(alert.cause, rewrite) }
       : alert,
   stack: (stack: Stack, rewrite: Rewrite): Stack => ({

@@ -28,9 +28,8 @@ import {
   VolumeSpec,
 } from '#proto';
 import type { CreateAlertSilenceResponse, ListAlertChannelsResponse, ServiceSpec } from '#proto';
-import type { MemberStatus } from '#manager/replication/replication-status';
 import { storeVersion } from '#manager/store/stored-versions';
-import { AlertWorld, hangs } from '#test/_support/alert-world';
+import { AlertWorld, hangs, members } from '#test/_support/alert-world';
 import { aCaller, aGrant } from '#test/_support/callers';
 import { aReadyNode, refusal } from '#test/_support/control';
 import { withConstraints } from '#test/_support/orchestration';
@@ -59,17 +58,6 @@ async function bringBack(world: AlertWorld, id: string): Promise<void> {
   await world.setNodeState(id, NodeState.READY);
   world.nudge();
 }
-
-const members = (...reachable: readonly boolean[]): readonly MemberStatus[] =>
-  reachable.map((isReachable, at) => ({
-    raftId: at + 1,
-    nodeId: `n${at + 1}`,
-    address: '',
-    isVoter: true,
-    isLeader: at === 0,
-    isReachable,
-    isSilent: false,
-  }));
 
 test('a lost node is one message, whatever follows from it, and a new leader adds none', async (t) => {
   const world = await AlertWorld.make();
@@ -124,7 +112,7 @@ test('the quorum is at risk only when no further manager may fail', async (t) =>
   world.managers = { members: members(true, true, true, true, false), needsQuorum: true };
   await world.changeLeader();
   await world.minutes(2);
-  t.deepEqual(await world.open(), []);
+  t.deepEqual(await world.open(), ['pending manager-down default']);
   world.managers = { members: members(true, true, true, false, false), needsQuorum: true };
   await world.minutes(2);
   t.deepEqual(world.received(), ['firing quorum-at-risk default']);

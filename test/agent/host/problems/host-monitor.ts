@@ -88,3 +88,14 @@ test('a rejected fast path is only a warning', async (t) => {
   t.is(monitor.networkProblem(true), '');
   t.is(isolationProblem(monitor.problems), '');
 });
+
+test('a full disk that holds only volumes is a problem, but keeps no task from the node', async (t) => {
+  const disk = { path: '/volumes', isReadOnly: false, sizeBytes: 1e9, availableBytes: 4e7 };
+  const roomy = { ...disk, path: '/other', availableBytes: 6e7 };
+  const monitor = await startedMonitor({ volumeDisks: [disk, roomy] });
+  t.deepEqual(
+    monitor.problems.map(({ code, what, impact }) => [code, what, impact]),
+    [['disk', 'the disk of the volumes in /volumes is full, or nearly so', 0]],
+  );
+  t.deepEqual(monitor.pressures, []);
+});
