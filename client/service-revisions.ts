@@ -11,6 +11,8 @@ import { imageWithDigest } from '#spec/service/image-digest';
 export interface ShownRevision {
   readonly revision: ServiceRevision;
   readonly spec: ServiceSpec;
+  /** Values that diffs of the service must not print. */
+  readonly hiddenValues?: readonly string[];
 }
 
 export const numberOf = ({ revision }: ShownRevision): number => revision.info?.number ?? 1;
@@ -20,12 +22,12 @@ export async function listRevisions(
   connection: Connection,
   ref: string,
 ): Promise<readonly ShownRevision[]> {
-  const { revisions } = await connection.call(ControlService.listRevisions, { ref });
+  const { revisions, hiddenValues } = await connection.call(ControlService.listRevisions, { ref });
   const hasIds = revisions.some(
     ({ spec }) => (spec?.task?.networks.length ?? 0) + (spec?.allowFrom.length ?? 0) > 0,
   );
   const names = hasIds ? await namesById(connection) : new Map<string, string>();
-  return revisions.map((revision) => ({ revision, spec: shownSpec(revision, names) }));
+  return revisions.map((revision) => ({ revision, spec: shownSpec(revision, names), hiddenValues }));
 }
 
 export function findRevision(

@@ -1,5 +1,7 @@
-/** Diffs of specs whose values the caller's role does not show. */
+/** Diffs of specs, without private values and those that the caller's role does not show. */
+import type { Command } from 'commander';
 import { hasRedactedText, redactedText } from '#proto';
+import { withHiddenSides } from '#spec/plan/hidden-values';
 import { warner } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import { yamlDiff } from './yaml-diff.ts';
@@ -25,9 +27,24 @@ function redactedLike(stored: unknown, own: unknown): unknown {
   });
 }
 
-/** Prints what differs apart from hidden values, and warns if there are any. */
-export function printDiff(cli: Cli, before: Described, after: Described): void {
-  cli.terminal.out(yamlDiff(before, { ...after, value: redactedLike(before.value, after.value) }));
+export interface DiffFlags {
+  readonly showValues?: boolean;
+}
+
+export function addDiffFlags(command: Command): void {
+  command.option('--show-values', 'also print credentials, and values from env files');
+}
+
+/** Warns if the caller's role hides values. `hidden`: values that are compared, but not printed. */
+export function printDiff(
+  cli: Cli,
+  [before, after]: readonly [Described, Described],
+  hidden: readonly string[],
+  { showValues = false }: DiffFlags,
+): void {
+  const sides = [before.value, redactedLike(before.value, after.value)] as const;
+  const [old, next] = showValues ? sides : withHiddenSides(sides, hidden);
+  cli.terminal.out(yamlDiff({ ...before, value: old }, { ...after, value: next }));
   if (hasRedactedText([before.value, after.value]))
     warner(cli)(
       'hidden values, such as those of variables and commands, cannot be compared and may differ: that needs the role deployer',

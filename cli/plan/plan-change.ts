@@ -90,12 +90,12 @@ export async function planChange(
   const chosen = formatOf(format, ['text', 'json']);
   const isKept = planOut !== undefined;
   const limits = { deadlineMs, signal: cli.signal };
-  const { plan: whole = ChangePlan.create(), sealed } = await connection.call(
+  const { plan: whole = ChangePlan.create(), sealed, hiddenValues } = await connection.call(
     ControlService.planChanges,
     { change, isKept },
     limits,
   );
-  const plan = withHiddenValues(whole, hidden);
+  const plan = withHiddenValues(whole, [...hidden, ...hiddenValues]);
   for (const warning of plan.warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
   if (chosen === 'text') cli.terminal.out(Buffer.from(planText(plan, cli.terminal.hasColour)));
   else printValue(cli, chosen, printableMessage(ChangePlan, plan));

@@ -27,6 +27,7 @@ import { fullName } from '#spec/compose/only-services';
 import { buildImages, imageOfService } from '../image/build/build-images.ts';
 import { readDeployedSockets } from '#client/stack/deployed-sockets';
 import { mountsDockerSocket } from '#spec/compose/convert/docker-socket';
+import { credentialsIn, unlessPublic, valuesIn } from '#spec/plan/private-values';
 
 export interface ProjectFlags {
   readonly composeFile?: readonly string[];
@@ -61,8 +62,10 @@ export interface ReadStack {
   readonly spec: StackSpec;
   /** Names of attributes that have no effect in a cluster. */
   readonly idle: readonly string[];
-  /** The values in env files. */
+  /** The values in env files, and `credentials`. */
   readonly fileValues: ReadonlySet<string>;
+  /** The credentials among the variables, also those of the shell. */
+  readonly credentials: readonly string[];
 }
 
 /** Converts the files for the cluster. `name` defaults to the project name. Without `builds`, images are only named, not built. */
@@ -125,7 +128,10 @@ export async function convertFiles(
   const { spec, warnings, idle } = await convertedStack(cli, named, cluster);
   for (const message of [...read.warnings, ...warnings.map(read.withLocation)])
     cli.terminal.err(`tsctl: warning: ${message}\n`);
-  return { project: read.project, spec, idle, fileValues: read.fileValues };
+  const credentials = valuesIn(spec, credentialsIn(read.env));
+  const fileValues = new Set([...read.fileValues, ...credentials]);
+  const names = spec.services.map(({ name }) => name);
+  return { project: read.project, spec, idle, fileValues, credentials: unlessPublic(credentials, names) };
 }
 
 function convertedStack(

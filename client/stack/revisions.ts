@@ -5,6 +5,8 @@ import type { Connection } from '../connection.ts';
 export interface ShownRevision {
   readonly info: StackRevisionInfo;
   readonly spec: StackSpec;
+  /** Values that diffs of the stack must not print. */
+  readonly hiddenValues: readonly string[];
 }
 
 /** `number`: 0 = the current revision. NOT_FOUND if there is none. */
@@ -14,8 +16,8 @@ export async function readStackRevision(
   number: number,
 ): Promise<ShownRevision> {
   const request = { ref, revision: number };
-  const { spec, revision } = await connection.call(ControlService.getStack, request);
-  return { info: StackRevisionInfo.create(revision), spec: StackSpec.create(spec) };
+  const { spec, revision, hiddenValues } = await connection.call(ControlService.getStack, request);
+  return { info: StackRevisionInfo.create(revision), spec: StackSpec.create(spec), hiddenValues };
 }
 
 /** Newest first. */

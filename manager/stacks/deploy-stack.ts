@@ -8,8 +8,7 @@ import {
   StackDeployment,
   StackRunState,
   StackState,
-  StackStatus,
-} from '#proto';
+  StackStatus, StackSpec } from '#proto';
 import type {
   ImageDigest,
   PortConfig,
@@ -17,7 +16,6 @@ import type {
   ServiceSpec,
   StackRevision,
   StackSecret,
-  StackSpec,
 } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { FileKind } from '../objects/refs.ts';
@@ -28,14 +26,16 @@ import { replicasMaxOf } from '#proto';
 import { sharedVolumesIn, unsharedMountsOf } from '../volumes/sole-writer.ts';
 import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
+import { hiddenValuesMax, valuesIn } from '#spec/plan/private-values';
 import { recordBaseline } from './baseline.ts';
 import { leftByRollback, prunedFiles } from './clean-stack.ts';
 import { prunableIn, requireSameClaims } from './namespaces.ts';
 import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
 import { serviceDigests } from './stack-images.ts';
-import { addRevision, findStackRevision, isSameContent } from './stack-revisions.ts';
+import { addRevision, findStackRevision, hiddenValuesOf, isSameContent } from './stack-revisions.ts';
 import { runStateOf, startService, stoppedOf } from './stop-stack.ts';
 import { isProxyPort } from '../ingress/proxy-ports.ts';
+import { isKnownToAll } from '../store/version-gate.ts';
 import { routeKey, routesOf } from '../store/route-keys.ts';
 
 export interface Deployment {
@@ -51,6 +51,8 @@ export interface Deployment {
   readonly isPartial?: boolean | undefined;
   /** 0 = none. */
   readonly timeoutMs: Ms;
+  /** As in `DeployStackRequest`. */
+  readonly hiddenValues?: readonly string[];
   /** False for a deployment that is too large to record what it replaces. */
   readonly hasBaseline: boolean;
 }
@@ -109,6 +111,9 @@ export interface Next {
   readonly ended?: StackStatus;
 }
 
+const united = (a: readonly string[], b: readonly string[]): readonly string[] =>
+  [...new Set([...a, ...b])].slice(0, hiddenValuesMax);
+
 /** Writes the stack with its next revision. */
 export function writeStack(
   tx: WriteTransaction,
@@ -133,7 +138,9 @@ export function writeStack(
           message: `revision ${revision.number} was deployed before this one was ready`,
         }),
     });
-  addRevision(tx, revision, present.lastGoodRevision);
+  const earlier = valuesIn(StackSpec.decode(revision.spec), hiddenValuesOf(tx, present.name));
+  const hiddenValues = united(revision.hiddenValues, earlier);
+  addRevision(tx, { ...revision, hiddenValues }, present.lastGoodRevision);
   tx.update('stack', { ...present, revision: revision.number, status, deployment });
 }
 
@@ -177,6 +184,9 @@ export function deployStack(
 ): Deployed {
   const { spec, found, isPruning, keepsFailed, timeoutMs } = deployment;
   const { nowMs, random } = surroundings;
+  // An older manager would return them to viewers.
+  const mayRecord = isKnownToAll(tx, 'StackRevision.hiddenValues');
+  const given = mayRecord ? (deployment.hiddenValues ?? []) : [];
   const known = tx.byName('stack', spec.name);
   if (known !== undefined) requireDeployable(known, deployment.revision);
   const services = servicesOfStack(tx, spec.name);
@@ -242,8 +252,10 @@ export function deployStack(
       const isCleaning = isDone && (isPruning || before?.isCleaning === true);
       const next = isPruning || before === undefined || !isDone ? options : before;
       tx.update('stack', { ...known, deployment: { ...next, isCleaning } });
-      if (isPruning && present.keepsLeft)
-        tx.update('stackRevision', { ...present, keepsLeft: false });
+      const keepsLeft = present.keepsLeft && !isPruning;
+      const hiddenValues = united(present.hiddenValues, given);
+      if (keepsLeft !== present.keepsLeft || hiddenValues.length > present.hiddenValues.length)
+        tx.update('stackRevision', { ...present, keepsLeft, hiddenValues });
       return { stackId: known.id, changes: reported, left: leftNames, hasStarted };
     }
   }
@@ -257,6 +269,7 @@ export function deployStack(
     {
       ...revision,
       keepsLeft: !isPruning,
+      hiddenValues: given,
       baseline: deployment.hasBaseline ? baselineNow() : undefined,
     },
     {

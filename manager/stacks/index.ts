@@ -6,6 +6,6 @@ export { deployStack, withKeptFiles } from './deploy-stack.ts';
 export { manifestSecrets } from './namespaces.ts';
 export { stackImagesToResolve } from './stack-images.ts';
 export { StackLoop } from './stack-loop.ts';
-export { contentOf, findStackRevision, stackRevisions } from './stack-revisions.ts';
+export { contentOf, findStackRevision, hiddenValuesOf, stackRevisions } from './stack-revisions.ts';
 export { requestRunState } from './stop-stack.ts';
 export { movedPortWarnings, renamedWarnings, staleFileWarnings } from './deployment-warnings.ts';

@@ -22,6 +22,13 @@ export function stackRevisions(tx: ReadTransaction, stackId: string): readonly S
   return [...tx.byIndex('stackRevision', 'stack', stackId)];
 }
 
+/** The values that plans and diffs of the stack or its services must not print. None if there is no such stack. */
+export function hiddenValuesOf(tx: ReadTransaction, stackName = ''): readonly string[] {
+  const stack = tx.byName('stack', stackName);
+  const revisions = stack === undefined ? [] : stackRevisions(tx, stack.id);
+  return [...new Set(revisions.flatMap(({ hiddenValues }) => hiddenValues))];
+}
+
 /** The specs of all revisions after this one, without the data of files. */
 export function specsSince(tx: ReadTransaction, { id }: Stack, number: number): StackSpec[] {
   return stackRevisions(tx, id)

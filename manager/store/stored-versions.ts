@@ -139,6 +139,7 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'StackRevision.baseline': 3,
   'StackRevision.undone': 3,
   'StackRevision.author': 4,
+  'StackRevision.hiddenValues': 6,
   'Volume.isFresh': 3,
   'Cluster.formerRootsPem': 4,
   'Volume.search': 3,

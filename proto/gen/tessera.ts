@@ -6659,19 +6659,22 @@ export const PlanChangesRequest: MessageCodec<PlanChangesRequest> = {
 export interface PlanChangesResponse {
   readonly plan?: ChangePlan | undefined;
   readonly sealed: Uint8Array;
+  readonly hiddenValues: readonly string[];
 }
 export const PlanChangesResponse: MessageCodec<PlanChangesResponse> = {
   typeName: 'tessera.v1.PlanChangesResponse',
   fields: [
     { name: 'plan', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => ChangePlan as MessageCodec<never> },
     { name: 'sealed', number: 2, type: 'bytes', shape: 'one' },
+    { name: 'hiddenValues', number: 660, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { sealed: empty, ...init };
+    return { sealed: empty, hiddenValues: [], ...init };
   },
   write(m, w) {
     if (m.plan !== undefined) ChangePlan.write(m.plan, w.uint32(10).fork()).ldelim();
     if (m.sealed.length > 0) w.uint32(18).bytes(m.sealed);
+    for (const v of m.hiddenValues) w.uint32(5282).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -6689,6 +6692,9 @@ export const PlanChangesResponse: MessageCodec<PlanChangesResponse> = {
           break;
         case 2:
           m.sealed = r.bytes();
+          break;
+        case 660:
+          m.hiddenValues.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -6906,17 +6912,20 @@ export const ListRevisionsRequest: MessageCodec<ListRevisionsRequest> = {
 
 export interface ListRevisionsResponse {
   readonly revisions: readonly ServiceRevision[];
+  readonly hiddenValues: readonly string[];
 }
 export const ListRevisionsResponse: MessageCodec<ListRevisionsResponse> = {
   typeName: 'tessera.v1.ListRevisionsResponse',
   fields: [
     { name: 'revisions', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => ServiceRevision as MessageCodec<never> },
+    { name: 'hiddenValues', number: 660, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { revisions: [], ...init };
+    return { revisions: [], hiddenValues: [], ...init };
   },
   write(m, w) {
     for (const v of m.revisions) ServiceRevision.write(v, w.uint32(10).fork()).ldelim();
+    for (const v of m.hiddenValues) w.uint32(5282).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -6931,6 +6940,9 @@ export const ListRevisionsResponse: MessageCodec<ListRevisionsResponse> = {
       switch (tag >>> 3) {
         case 1:
           m.revisions.push(ServiceRevision.read(r, r.uint32() + r.pos));
+          break;
+        case 660:
+          m.hiddenValues.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -35099,6 +35111,7 @@ export interface StackRevision {
   readonly baseline?: StackBaseline | undefined;
   readonly undone?: StackAdditions | undefined;
   readonly author: string;
+  readonly hiddenValues: readonly string[];
 }
 export const StackRevision: MessageCodec<StackRevision> = {
   typeName: 'tessera.v1.StackRevision',
@@ -35118,9 +35131,10 @@ export const StackRevision: MessageCodec<StackRevision> = {
     { name: 'baseline', number: 13, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackBaseline as MessageCodec<never> },
     { name: 'undone', number: 14, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackAdditions as MessageCodec<never> },
     { name: 'author', number: 19, type: 'string', shape: 'one' },
+    { name: 'hiddenValues', number: 660, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { id: '', stackId: '', number: 0, spec: empty, secretIds: [], configIds: [], restoredRevision: 0, services: [], keepsLeft: false, author: '', ...init };
+    return { id: '', stackId: '', number: 0, spec: empty, secretIds: [], configIds: [], restoredRevision: 0, services: [], keepsLeft: false, author: '', hiddenValues: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -35138,6 +35152,7 @@ export const StackRevision: MessageCodec<StackRevision> = {
     if (m.baseline !== undefined) StackBaseline.write(m.baseline, w.uint32(106).fork()).ldelim();
     if (m.undone !== undefined) StackAdditions.write(m.undone, w.uint32(114).fork()).ldelim();
     if (m.author !== '') w.uint32(154).string(m.author);
+    for (const v of m.hiddenValues) w.uint32(5282).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35194,6 +35209,9 @@ export const StackRevision: MessageCodec<StackRevision> = {
           break;
         case 19:
           m.author = r.string();
+          break;
+        case 660:
+          m.hiddenValues.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -35524,6 +35542,7 @@ export interface DeployStackRequest {
   readonly keepsFailed: boolean;
   readonly timeoutMs: number;
   readonly isPartial?: boolean | undefined;
+  readonly hiddenValues: readonly string[];
 }
 export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
   typeName: 'tessera.v1.DeployStackRequest',
@@ -35536,9 +35555,10 @@ export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
     { name: 'keepsFailed', number: 6, type: 'bool', shape: 'one' },
     { name: 'timeoutMs', number: 7, type: 'uint64', shape: 'one' },
     { name: 'isPartial', number: 8, type: 'bool', shape: 'one' },
+    { name: 'hiddenValues', number: 660, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { isPruning: false, isImageUnresolved: false, isImageUpdated: false, keepsFailed: false, timeoutMs: 0, ...init };
+    return { isPruning: false, isImageUnresolved: false, isImageUpdated: false, keepsFailed: false, timeoutMs: 0, hiddenValues: [], ...init };
   },
   write(m, w) {
     if (m.spec !== undefined) StackSpec.write(m.spec, w.uint32(10).fork()).ldelim();
@@ -35549,6 +35569,7 @@ export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
     if (m.keepsFailed !== false) w.uint32(48).bool(m.keepsFailed);
     if (m.timeoutMs !== 0) w.uint32(56).uint64(safe(m.timeoutMs, 'timeoutMs'));
     if (m.isPartial !== undefined) w.uint32(64).bool(m.isPartial);
+    for (const v of m.hiddenValues) w.uint32(5282).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35584,6 +35605,9 @@ export const DeployStackRequest: MessageCodec<DeployStackRequest> = {
           break;
         case 8:
           m.isPartial = r.bool();
+          break;
+        case 660:
+          m.hiddenValues.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -36107,6 +36131,7 @@ export interface GetStackResponse {
   readonly stack?: Stack | undefined;
   readonly spec?: StackSpec | undefined;
   readonly revision?: StackRevisionInfo | undefined;
+  readonly hiddenValues: readonly string[];
 }
 export const GetStackResponse: MessageCodec<GetStackResponse> = {
   typeName: 'tessera.v1.GetStackResponse',
@@ -36114,14 +36139,16 @@ export const GetStackResponse: MessageCodec<GetStackResponse> = {
     { name: 'stack', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
     { name: 'spec', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackSpec as MessageCodec<never> },
     { name: 'revision', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackRevisionInfo as MessageCodec<never> },
+    { name: 'hiddenValues', number: 660, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { ...init };
+    return { hiddenValues: [], ...init };
   },
   write(m, w) {
     if (m.stack !== undefined) Stack.write(m.stack, w.uint32(10).fork()).ldelim();
     if (m.spec !== undefined) StackSpec.write(m.spec, w.uint32(18).fork()).ldelim();
     if (m.revision !== undefined) StackRevisionInfo.write(m.revision, w.uint32(26).fork()).ldelim();
+    for (const v of m.hiddenValues) w.uint32(5282).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -36142,6 +36169,9 @@ export const GetStackResponse: MessageCodec<GetStackResponse> = {
           break;
         case 3:
           m.revision = StackRevisionInfo.read(r, r.uint32() + r.pos);
+          break;
+        case 660:
+          m.hiddenValues.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);

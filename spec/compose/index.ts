@@ -8,6 +8,7 @@ import type { ComposeProject } from './model.ts';
 import type { Place } from './node.ts';
 import { normalise } from './normal/normalise.ts';
 import { placeText } from './problem.ts';
+import { credentialsIn, errorWithoutCredentials, unlessPublic, withoutCredentials } from '../plan/private-values.ts';
 
 export type { ProjectFiles } from './load/load-project.ts';
 export type * from './model.ts';
@@ -43,8 +44,12 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
   const warn = (message: string, at: Place): void => {
     warnings.add(`${placeText(at)}: ${message}`);
   };
+  const all = credentialsIn(loaded.env);
   const fileValues = new Set(loaded.fileValues);
-  const project = await normalise(loaded, { files, warn, fileValues });
+  const project = await normalise(loaded, { files, warn, fileValues }).catch((error: unknown) => {
+    throw errorWithoutCredentials(error, all);
+  });
+  const credentials = unlessPublic(all, [project.name, ...Object.keys(project.services)]);
   const { folder, env, localPaths, root } = loaded;
   return {
     project,
@@ -53,8 +58,8 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
     isLocal: (path) => localPaths.has(path),
     projectPath: (path) => projectPath(path, folder, localPaths),
     fileValues,
-    warnings: [...warnings],
-    withLocation: (message) => withLocation(root, message),
-    errorWithLocation: (error) => errorWithLocation(root, error),
+    warnings: [...warnings].map((text) => withoutCredentials(text, credentials)),
+    withLocation: (message) => withoutCredentials(withLocation(root, message), credentials),
+    errorWithLocation: (error) => errorWithoutCredentials(errorWithLocation(root, error), credentials),
   };
 }

@@ -54,7 +54,8 @@ function faultOfLeaf(command: Command, { words, isWhole }: NamedCommand): string
   const certain = operands.filter((one) => !isOpen(one));
   if (certain.length > declared.length && !isVariadic) return 'too many arguments';
   const isNameOnly = !isWhole && operands.length === 0;
-  if (isNameOnly || words.includes('--help') || certain.length < operands.length) return '';
+  const isElided = operands.some((one) => isOpen(one) && !one.startsWith(unknownText));
+  if (isNameOnly || isElided || words.includes('--help')) return '';
   const missing = declared.filter(({ required }) => required)[operands.length];
   return missing === undefined ? '' : `${missing.name()} is missing`;
 }

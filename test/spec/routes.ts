@@ -353,3 +353,13 @@ test('a service gets no route from its labels unless it is enabled, has a known 
   for (const expose of [[], [80, 81]])
     await t.throwsAsync(routesWith({ labels, expose }), { message: /port is not known/ });
 });
+
+test('what viewers do not see of a route is not left in its labels', async (t) => {
+  const stack = await labelled(
+    `r.a.rule=Host(\`a.test\`)\nr.a.middlewares=key,sso
+    m.key.headers.customrequestheaders.X-Key=geheim\nm.sso.forwardauth.address=http://10.0.0.1/?t=geheim`,
+  );
+  const text = JSON.stringify(stack, (key, value: unknown) => (key === 'routes' ? [] : value));
+  t.regex(JSON.stringify(stack), /geheim/);
+  t.notRegex(text, /geheim/);
+});

@@ -2,7 +2,8 @@ import { UsageError } from '#lib';
 import type { CommandModule } from '../../command.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { addExamples } from '../../flags/shared-flags.ts';
-import { printDiff } from '../../output/redacted-diff.ts';
+import { addDiffFlags, printDiff } from '../../output/redacted-diff.ts';
+import type { DiffFlags } from '../../output/redacted-diff.ts';
 import { describeRevision, findRevision, listRevisions } from '#client/service-revisions';
 import { countMax } from '#spec/service/settings/setting';
 
@@ -15,13 +16,14 @@ export const command: CommandModule = {
         "revision to compare from, see 'tsctl service history SERVICE' (default: previous)",
       )
       .argument('[REVISION]', 'revision to compare to (default: current)');
+    addDiffFlags(command);
     addExamples(command, [
       '# Show the most recent change',
       'tsctl service diff web',
       'tsctl service diff web 3',
       'tsctl service diff web 3 5',
     ]);
-    command.action(async (ref: string, from: string | undefined, to: string | undefined) => {
+    command.action(async (ref: string, from: string | undefined, to: string | undefined, flags: DiffFlags) => {
       const [earlier, later] = [from, to].map((text) =>
         text === undefined ? undefined : parseInteger('REVISION', text, 1, countMax),
       );
@@ -31,7 +33,9 @@ export const command: CommandModule = {
         if (found !== undefined) return found;
         throw new UsageError(`service ${ref} has only one revision`);
       };
-      printDiff(cli, describeRevision(find(earlier, 1)), describeRevision(find(later, 0)));
+      const [before, after] = [find(earlier, 1), find(later, 0)];
+      const sides = [describeRevision(before), describeRevision(after)] as const;
+      printDiff(cli, sides, after.hiddenValues ?? [], flags);
     });
   },
 };

@@ -19,6 +19,8 @@ import { containerOf, editContainer } from '#spec/service/edit';
 import { addProjectFlags, readStack } from '../../stack/read-stack.ts';
 import type { ProjectFlags, ReadStack } from '../../stack/read-stack.ts';
 import { withLogins } from '../../stack/registry-logins.ts';
+import { hidingCredentials } from '../../output/hide-credentials.ts';
+import { valuesIn } from '#spec/plan/private-values';
 
 interface Options extends ProjectFlags, PlanFlags {
   readonly build?: boolean;
@@ -102,17 +104,18 @@ async function deploy(cli: Cli, name: string | undefined, options: Options): Pro
     timeoutMs,
     ...(options.only === undefined ? {} : { isPartial: true }),
   };
-  const { spec, fileValues } = await describedStack(cli, name, options);
+  const { spec, fileValues, credentials } = await describedStack(cli, name, options);
   const connection = await cli.connect();
-  if (isPlanWanted(options)) {
-    await planDeployment(cli, connection, { ...settings, spec }, options, fileValues);
-    return;
-  }
-  await deployStack(cli, connection, spec, {
-    ...settings,
-    isDetached: options.detach === true,
-    isQuiet: options.quiet === true,
-  });
+  const request = { ...settings, hiddenValues: valuesIn(spec, fileValues) };
+  await hidingCredentials(cli, credentials, (quiet) =>
+    isPlanWanted(options)
+      ? planDeployment(quiet, connection, { ...request, spec }, options, fileValues)
+      : deployStack(quiet, connection, spec, {
+          ...request,
+          isDetached: options.detach === true,
+          isQuiet: options.quiet === true,
+        }),
+  );
 }
 
 async function describedStack(

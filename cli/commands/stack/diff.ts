@@ -2,7 +2,8 @@ import { UsageError } from '#lib';
 import type { CommandModule } from '../../command.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { addExamples } from '../../flags/shared-flags.ts';
-import { printDiff } from '../../output/redacted-diff.ts';
+import { addDiffFlags, printDiff } from '../../output/redacted-diff.ts';
+import type { DiffFlags } from '../../output/redacted-diff.ts';
 import type { Described } from '../../output/yaml-diff.ts';
 import { countMax } from '#spec/service/settings/setting';
 import { addProjectFlags, readStack } from '../../stack/read-stack.ts';
@@ -25,6 +26,7 @@ export const command: CommandModule = {
       )
       .argument('[REVISION]', 'later revision (default: the current one)');
     addProjectFlags(command);
+    addDiffFlags(command);
     addExamples(command, [
       '# Show what the last deployment changed',
       'tsctl stack diff shop',
@@ -37,7 +39,7 @@ export const command: CommandModule = {
         ref: string,
         first: string | undefined,
         second: string | undefined,
-        options: ProjectFlags,
+        options: ProjectFlags & DiffFlags,
       ) => {
         const [earlier, later] = [first, second].map((text) =>
           text === undefined ? undefined : parseInteger('REVISION', text, 1, countMax),
@@ -50,16 +52,17 @@ export const command: CommandModule = {
           const from = earlier ?? previous?.number;
           if (from === undefined) throw new UsageError(`stack ${ref} has only one revision`);
           const after = await read(later ?? current?.number);
-          printDiff(cli, describe(await read(from)), describe(after));
+          printDiff(cli, [describe(await read(from)), describe(after)], after.hiddenValues, options);
           return;
         }
         if (later !== undefined)
           throw new UsageError(
             '--compose-file can be compared with only one revision: omit the second',
           );
-        const { spec } = await readStack(cli, ref, options);
+        const { spec, fileValues } = await readStack(cli, ref, options);
         const files = { title: options.composeFile.join(' '), value: shownStack(spec) };
-        printDiff(cli, describe(await read(earlier)), files);
+        const before = await read(earlier);
+        printDiff(cli, [describe(before), files], [...fileValues, ...before.hiddenValues], options);
       },
     );
   },

@@ -106,7 +106,9 @@ export const specWithoutValues = (spec: ServiceSpec): ServiceSpec => ({
     ),
     forwardAuth: route.forwardAuth && {
       ...route.forwardAuth,
-      url: route.forwardAuth.url.replace(/(?<=\?).+/, redactedText),
+      url: route.forwardAuth.url
+        .replace(/(?<=\?).+/, redactedText)
+        .replace(/(?<=\/\/)[^/?]*(?=@)/, redactedText),
     },
   })),
 });
@@ -152,6 +154,7 @@ export const withoutValues = {
       }),
       chart: redactChart(revision.chart),
       baseline: undefined,
+      hiddenValues: [],
     };
   },
   volume: (volume: Volume): Volume => ({

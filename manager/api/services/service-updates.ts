@@ -19,6 +19,8 @@ import {
   resumedStatus,
   triggered,
 } from '../../services/update-status.ts';
+import { stackLabel } from '#scheduler';
+import { hiddenValuesOf } from '../../stacks/stack-revisions.ts';
 
 type UpdateHandlers = Pick<ControlHandlers, 'pauseUpdate' | 'resumeUpdate'>;
 
@@ -87,7 +89,8 @@ export function revisionHandlers({
             imageDigests: revised.imageDigests,
           }),
         );
-        return ListRevisionsResponse.create({ revisions });
+        const hiddenValues = hiddenValuesOf(tx, service.spec?.labels[stackLabel]);
+        return ListRevisionsResponse.create({ revisions, hiddenValues });
       });
     },
   };

@@ -7,13 +7,15 @@ import { ApplyPlanResponse, ChangePlan, KeptPlan, PlanChangesResponse } from '#p
 import type { CallContext, PlannedChange, RemoveStackRequest, RollbackStackRequest } from '#proto';
 import { planChanges, planDifferences } from '../../insight/plan/index.ts';
 import { removeListed } from '../../stacks/index.ts';
-import type { StoreEvent } from '../../store/types.ts';
+import type { ReadTransaction, StoreEvent } from '../../store/types.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { clusterOf, findService, findStack } from '../../objects/refs.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
 import { seal, unseal } from './seal-io.ts';
 import { serviceHandlers } from '../services/services.ts';
 import { stackHandlers } from './stacks.ts';
+import { stackLabel } from '#scheduler';
+import { hiddenValuesOf } from '../../stacks/stack-revisions.ts';
 
 type Answer = NonNullable<ApplyPlanResponse['answer']>;
 
@@ -106,6 +108,15 @@ function pinnedToCurrentVersion(
   }
 }
 
+/** Those of the stacks whose objects the plan changes. */
+function hiddenValuesIn(tx: ReadTransaction, { objects }: ChangePlan): readonly string[] {
+  const stacks = objects.map(({ type, name }) => {
+    const isLabelled = type === 'service' || type === 'volume' || type === 'network';
+    return isLabelled ? tx.byName(type, name)?.spec?.labels[stackLabel] : undefined;
+  });
+  return [...new Set(stacks)].flatMap((name) => hiddenValuesOf(tx, name));
+}
+
 export function planHandlers(
   options: ControlOptions,
   resolve: ResolveImages,
@@ -147,9 +158,10 @@ export function planHandlers(
       if (change === undefined) throw refused('the request has no change to plan');
       await store.readBarrier(context.signal);
       const made = await plan(change, context);
-      if (!isKept) return PlanChangesResponse.create({ plan: made });
+      const hiddenValues = store.view((tx) => hiddenValuesIn(tx, made));
+      if (!isKept) return PlanChangesResponse.create({ plan: made, hiddenValues });
       const sealed = seal(secret(), KeptPlan.encode({ change, plan: made }));
-      return PlanChangesResponse.create({ plan: made, sealed });
+      return PlanChangesResponse.create({ plan: made, sealed, hiddenValues });
     },
 
     async applyPlan({ sealed }, context) {

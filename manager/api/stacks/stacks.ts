@@ -22,7 +22,7 @@ import { unresolvedWarning } from '../../images/index.ts';
 import {
   contentOf,
   deployStack,
-  findStackRevision,
+  findStackRevision, hiddenValuesOf,
   manifestSecrets,
   movedPortWarnings,
   renamedWarnings,
@@ -207,7 +207,8 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const given = findStackRevision(tx, stack, number || stack.revision);
         const revision = isPrevious ? previousGood(tx, stack, given) : given;
         const spec = redactStack(contentOf(tx, revision));
-        return GetStackResponse.create({ stack, spec, revision: infoOf(revision, stack) });
+        const hiddenValues = hiddenValuesOf(tx, stack.name);
+        return GetStackResponse.create({ stack, spec, revision: infoOf(revision, stack), hiddenValues });
       });
     },
 

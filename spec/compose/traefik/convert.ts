@@ -99,10 +99,12 @@ export function convertLabels(project: ComposeProject, settings: TraefikSettings
   return { routes, secrets, warnings: [...warnings] };
 }
 
-/** Everybody who may see a service sees its labels. */
-function withoutHashes<T extends Pick<ServiceSpec, 'labels'>>(object: T): T {
+/** Everybody who may see a service sees its labels, but not the same values in its routes and secrets. */
+function withoutCredentials<T extends Pick<ServiceSpec, 'labels'>>(object: T): T {
   const labels = Object.entries(object.labels).filter(
-    ([label]) => !/^traefik\.http\.middlewares\.[^.]+\.basicauth\.users$/i.test(label),
+    ([label, value]) =>
+      !/^traefik\.http\.middlewares\.[^.]+\.(?:basicauth\.users$|headers\.customrequestheaders\.)/i.test(label) &&
+      !(/\.forwardauth\.address$/i.test(label) && /[?@]/.test(value)),
   );
   return { ...object, labels: Object.fromEntries(labels) };
 }
@@ -120,11 +122,11 @@ function withRoutes(context: Context, spec: StackSpec, converted: Converted): St
       );
     const { task } = service;
     return {
-      ...withoutHashes(service),
+      ...withoutCredentials(service),
       task: task && {
         ...task,
-        containers: task.containers.map(withoutHashes),
-        initContainers: task.initContainers.map(withoutHashes),
+        containers: task.containers.map(withoutCredentials),
+        initContainers: task.initContainers.map(withoutCredentials),
       },
       routes: [...service.routes, ...own.map(({ route }) => withFullRouteNames(context, route))],
     };

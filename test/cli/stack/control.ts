@@ -1,36 +1,11 @@
 /** `tsctl stack` against a real control API, without nodes. */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import test from 'ava';
-import type { ExecutionContext } from 'ava';
 import { Cluster, ControlService, GetClusterResponse } from '#proto';
-import type { Method } from '#proto';
-import { aCall, makeTestControl } from '#test/_support/control';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
-
-async function aManager(): Promise<FakeDaemon> {
-  const { control } = await makeTestControl();
-  const daemon = new FakeDaemon();
-  for (const [name, handler] of Object.entries(control))
-    daemon.on(ControlService[name as keyof typeof control] as Method<unknown, unknown>, (request) =>
-      (handler as (request: unknown, call: unknown) => unknown)(request, aCall()),
-    );
-  return daemon;
-}
-
-/** The flags that select a new folder with these files. */
-async function aCheckout(t: ExecutionContext, files: Readonly<Record<string, string>>) {
-  const folder = await mkdtemp(join(tmpdir(), 'stack-'));
-  t.teardown(() => rm(folder, { recursive: true }));
-  for (const [name, text] of Object.entries(files)) {
-    await mkdir(dirname(join(folder, name)), { recursive: true });
-    await writeFile(join(folder, name), text);
-  }
-  return ['-c', join(folder, 'compose.yaml'), 'shop'];
-}
-
-const detached = ['stack', 'deploy', '--detach', '--resolve-image', 'never'];
+import { aCheckout, aManager, detached } from '#test/_support/stack-cli';
 
 /** A typical file for `docker stack`, with everything that such files usually contain. */
 const swarmFile = `

@@ -12,6 +12,7 @@ import { Loaded } from '../../ui/states.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/text.tsx';
 import { RollBack } from './actions.tsx';
+import { withHiddenFields } from '#spec/plan/hidden-values';
 
 interface ItemProps {
   readonly service: Service;
@@ -22,7 +23,8 @@ interface ItemProps {
 
 function Item({ service, shown, before, isCurrent }: ItemProps): JSX.Element {
   const { createdAtMs = 0, author = '', sameAs = 0 } = shown.revision.info ?? {};
-  const fields = before && changedFields(fieldsOf(before), fieldsOf(shown));
+  const changed = before && changedFields(fieldsOf(before), fieldsOf(shown));
+  const fields = changed && withHiddenFields(changed, shown.hiddenValues ?? [], { keepsVariables: true });
   return (
     <li class="padded column">
       <div class="row">

@@ -7,6 +7,7 @@ import { stackChanges } from '../../model/stack-changes.ts';
 import { Dialog, closeDialog } from '../../ui/dialog.tsx';
 import { FieldChanges } from '../../ui/field-changes.tsx';
 import { Loaded } from '../../ui/states.tsx';
+import { withHiddenFields } from '#spec/plan/hidden-values';
 
 export function ChangesDialog(props: {
   readonly stack: string;
@@ -14,11 +15,14 @@ export function ChangesDialog(props: {
   readonly to: number;
 }): JSX.Element {
   const { stack, from, to } = props;
-  const specOf = async (number: number) =>
-    (await readStackRevision(connection, stack, number)).spec;
+  const revision = (number: number) => readStackRevision(connection, stack, number);
   const read = async () => {
-    const specs = await Promise.all([specOf(from), specOf(to)]);
-    return { objects: stackChanges(...specs), isRedacted: hasRedactedText(specs) };
+    const [before, after] = await Promise.all([revision(from), revision(to)]);
+    const objects = stackChanges(before.spec, after.spec).map((one) => ({
+      ...one,
+      fields: withHiddenFields(one.fields, after.hiddenValues, { keepsVariables: true }),
+    }));
+    return { objects, isRedacted: hasRedactedText([before.spec, after.spec]) };
   };
   const changes = useQuery(read, [stack, from, to]);
   const title = `Changes from revision ${from} to ${to}`;
