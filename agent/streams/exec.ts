@@ -134,7 +134,7 @@ function runningContainer(view: TaskView | undefined, name: string): string {
   throw new ClusterError(
     'FAILED_PRECONDITION',
     running.length === 0
-      ? "no container of the task is running at the moment: see 'tsctl service ps'"
+      ? "no container of the task is running at the moment: see 'tsctl service ps SERVICE'"
       : `container ${wanted} is not running: try again, or choose ${running.join(' or ')} with --container`,
   );
 }

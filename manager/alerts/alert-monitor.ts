@@ -95,7 +95,8 @@ export class AlertMonitor implements LeaderLoop {
 
   #onCommit({ events }: Commit): void {
     for (const event of events) {
-      if (event.table === 'task' && event.kind === 'remove' && hasFailed(event.object))
+      // The status of a container that is restarted in its task soon forgets why.
+      if (event.table === 'task' && (event.kind === 'remove' ? hasFailed : wasOutOfMemory)(event.object))
         this.#remember(event.object);
       for (const subject of subjectsOfEvent(event)) this.#mark(subject);
     }
@@ -104,7 +105,7 @@ export class AlertMonitor implements LeaderLoop {
   /** Always keeps the last task that ran out of memory. */
   #remember(task: Task): void {
     const subject = `service/${task.serviceId}`;
-    const all = [...(this.#failed.get(subject) ?? []), task];
+    const all = [...(this.#failed.get(subject) ?? []).filter(({ id }) => id !== task.id), task];
     const killed = all.findLast(wasOutOfMemory);
     const kept = all.filter((one, at) => one === killed || at >= all.length - rememberedMax);
     this.#failed.set(subject, kept);
@@ -182,6 +183,7 @@ export class AlertMonitor implements LeaderLoop {
     }
     for (const task of this.#failed.get(subject) ?? [])
       if (tx.get('task', task.id) === undefined) tally.addEnds(task);
+      else tally.addKill(task);
     if (restMs > tickMs) this.#restsMs.set(subject, restMs);
     else this.#restsMs.delete(subject);
     return tally;

@@ -219,7 +219,7 @@ export function findScope(
     const advice =
       guest === undefined
         ? (serviceAdvice(tx, ref) ?? "see 'tsctl service ls'")
-        : `it is a container of service ${guest.service}: use e.g. 'tsctl exec -c ${guest.container} ${guest.service}'`;
+        : `it is a container of service ${guest.service}: use e.g. 'tsctl exec -c ${guest.container} ${guest.service} sh'`;
     throw new ClusterError('NOT_FOUND', `service or task ${quoted(ref)} not found: ${advice}`);
   }
 }

@@ -20,6 +20,6 @@ export function isolationWarnings(tx: ReadTransaction, model: Service): readonly
   });
   return isolated.map(
     (network) =>
-      `network ${network} is isolated, and --allow-from ${name} does not admit this command: use 'tsctl exec ${name}' to reach such services`,
+      `network ${network} is isolated, and --allow-from ${name} does not admit this command: use 'tsctl exec ${name} sh' to reach such services`,
   );
 }

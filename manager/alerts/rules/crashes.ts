@@ -7,6 +7,7 @@ import { ranSinceMs } from '../../orchestrator/restart.ts';
 import { areSameDigests, isSame } from '../../tasks/task-comparer.ts';
 import {
   changedAtMs,
+  crashStreakOf,
   isEndedByItself,
   isRunning,
   isStopped,
@@ -41,7 +42,8 @@ function inARow(slot: SlotTally): Loop | undefined {
   });
   if (!isWanted(task) && !isEndedByItself(task)) return undefined;
   const { streak = 0, isStarting = false } = task.status?.localRestarts ?? {};
-  if (streak >= failuresMin && isStarting && !isStopped(task)) return loop(streak, Infinity);
+  const inPlace = Math.max(crashStreakOf(task), isStarting ? streak : 0);
+  if (inPlace >= failuresMin && !isStopped(task)) return loop(inPlace, Infinity);
   const count = task.restartCount;
   // A task inherits the count from one that the cluster has stopped.
   if (count < failuresMin || (isWaitingForNode(task) && task.status?.error)) return undefined;

@@ -10,12 +10,12 @@ import { isSkipped } from '../../tasks/halted.ts';
 import { isJob } from '../../tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../../tasks/service-config.ts';
 import { slotKeyOf } from '../../tasks/slot.ts';
-import { changedAtMs } from '../../tasks/task-state.ts';
 import { isUpdating } from '../../tasks/update-state.ts';
 import { hourMs, kindsFor } from '../kinds.ts';
 import { crashLoop } from './crashes.ts';
 import { updateFailed } from './deployments.ts';
 import { judgeJob } from './jobs.ts';
+import { endedAtMs } from './task-tally.ts';
 import type { SlotTally, TaskTally } from './task-tally.ts';
 import { endedBy, firingAlert, hostOf, namesText, taskName, taskText, well } from './verdict.ts';
 import type { Verdict, Verdicts } from './verdict.ts';
@@ -48,7 +48,7 @@ function outOfMemory(tx: ReadTransaction, service: Service, tally: TaskTally, no
     return untilMs > nowMs ? { isUndecided: true, recheckAtMs: untilMs } : well;
   }
   if (memoryLimitOf(task.spec) !== limit) return well;
-  const recheckAtMs = changedAtMs(task) + outOfMemoryLastsMs;
+  const recheckAtMs = endedAtMs(task) + outOfMemoryLastsMs;
   if (recheckAtMs <= nowMs) return well;
   const name = nameOf(service);
   const killed = task.status?.containers.find(({ isOutOfMemory }) => isOutOfMemory)?.name ?? '';

@@ -32,12 +32,19 @@ export interface SlotTally {
 export const hasFailed = (task: Task): boolean =>
   isEndedByItself(task) && stateOf(task) !== TaskState.COMPLETE;
 
+/** The task has failed for that reason, or a container that is being restarted inside it has. */
 export const wasOutOfMemory = (task: Task): boolean =>
-  stateOf(task) === TaskState.FAILED &&
-  task.status?.containers.some(({ isOutOfMemory }) => isOutOfMemory) === true;
+  task.status?.containers.some(
+    ({ isOutOfMemory, restarts }) =>
+      isOutOfMemory && (stateOf(task) === TaskState.FAILED || restarts?.isPending === true),
+  ) === true;
+
+/** When the task has ended, or else a container in it last did. */
+export const endedAtMs = (task: Task): Ms =>
+  (isStopped(task) ? undefined : task.status?.localRestarts?.endedAtMs.at(-1)) ?? changedAtMs(task);
 
 const later = (task: Task, other: Task | undefined): Task =>
-  other === undefined || changedAtMs(task) >= changedAtMs(other) ? task : other;
+  other === undefined || endedAtMs(task) >= endedAtMs(other) ? task : other;
 
 /** Its task has completed, and is not meant to run again. */
 export const isDone = ({ newest }: SlotTally): boolean =>
@@ -78,7 +85,7 @@ export class TaskTally {
   /** Counts only how it has ended or failed. Call last for tasks that the store no longer has. */
   addEnds(task: Task): void {
     if (isEndedByItself(task)) this.lastEnded = later(task, this.lastEnded);
-    if (wasOutOfMemory(task)) this.lastOutOfMemory = later(task, this.lastOutOfMemory);
+    this.addKill(task);
     if (stateOf(task) === TaskState.COMPLETE)
       this.completedAtMs = Math.max(this.completedAtMs, changedAtMs(task));
     const inPlace = task.status?.localRestarts?.endedAtMs ?? [];
@@ -88,6 +95,11 @@ export class TaskTally {
     const slot = this.#slots.get(slotKeyOf(task));
     if (slot === undefined || task.specVersion !== this.#service.specVersion) return;
     if (slot.failedAtMs.push(...times) >= failuresMin) this.restarted.add(slot);
+  }
+
+  /** Also for an earlier status of a task that has been added. */
+  addKill(task: Task): void {
+    if (wasOutOfMemory(task)) this.lastOutOfMemory = later(task, this.lastOutOfMemory);
   }
 
   #addToSlot(task: Task): void {

@@ -2,6 +2,7 @@
 import test from 'ava';
 import {
   ConcurrencyPolicy,
+  ContainerStatus,
   HostProblem,
   HostProblemImpact,
   JobConfig,
@@ -215,6 +216,24 @@ test('restarts inside a task count as crashes', async (t) => {
     (await alertOf(world, 'crash-loop'))?.cause,
     'task web.1 has failed 3 times within 3m: non-zero exit (3)',
   );
+});
+
+test('a container that ran out of memory and was restarted in its task fires for an hour', async (t) => {
+  const world = await AlertWorld.make();
+  const id = await create(world, stackService('web'));
+  await world.minutes(120);
+  const localRestarts = LocalRestarts.create({ count: 1, endedAtMs: [world.clock.now()] });
+  for (const isPending of [true, false]) {
+    const [task] = world.running(id);
+    const restarts = { count: 1, streak: 1, isPending };
+    const containers = [ContainerStatus.create({ isOutOfMemory: isPending, restarts })];
+    const status = TaskStatus.create({ ...task?.status, containers, localRestarts });
+    await world.write((tx) => task && tx.update('task', { ...task, status }));
+  }
+  await world.minutes(59);
+  t.deepEqual(world.received(), ['firing out-of-memory web']);
+  await world.minutes(2);
+  t.deepEqual(await world.open(), []);
 });
 
 test('a crash loop is not over when its task is lost, and says so when its stack is stopped', async (t) => {

@@ -121,7 +121,7 @@ test('the error for a Compose service that runs as a container of another servic
   for (const ref of ['my_shop_web-proxy', 'my_shop_web-proxy.1'])
     t.is(
       await refusal(open(ref)),
-      `NOT_FOUND: service or task "${ref}" not found: it is a container of service my_shop_vpn: use e.g. 'tsctl exec -c web-proxy my_shop_vpn'`,
+      `NOT_FOUND: service or task "${ref}" not found: it is a container of service my_shop_vpn: use e.g. 'tsctl exec -c web-proxy my_shop_vpn sh'`,
     );
   t.regex(await refusal(open('my_shop_web')), /see 'tsctl service ls'$/);
 });
