@@ -27,7 +27,11 @@ export async function listRevisions(
     ({ spec }) => (spec?.task?.networks.length ?? 0) + (spec?.allowFrom.length ?? 0) > 0,
   );
   const names = hasIds ? await namesById(connection) : new Map<string, string>();
-  return revisions.map((revision) => ({ revision, spec: shownSpec(revision, names), hiddenValues }));
+  return revisions.map((revision) => ({
+    revision,
+    spec: shownSpec(revision, names),
+    hiddenValues,
+  }));
 }
 
 export function findRevision(

@@ -90,11 +90,11 @@ export async function planChange(
   const chosen = formatOf(format, ['text', 'json']);
   const isKept = planOut !== undefined;
   const limits = { deadlineMs, signal: cli.signal };
-  const { plan: whole = ChangePlan.create(), sealed, hiddenValues } = await connection.call(
-    ControlService.planChanges,
-    { change, isKept },
-    limits,
-  );
+  const {
+    plan: whole = ChangePlan.create(),
+    sealed,
+    hiddenValues,
+  } = await connection.call(ControlService.planChanges, { change, isKept }, limits);
   const plan = withHiddenValues(whole, [...hidden, ...hiddenValues]);
   for (const warning of plan.warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
   if (chosen === 'text') cli.terminal.out(Buffer.from(planText(plan, cli.terminal.hasColour)));

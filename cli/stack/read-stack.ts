@@ -131,7 +131,13 @@ export async function convertFiles(
   const credentials = valuesIn(spec, credentialsIn(read.env));
   const fileValues = new Set([...read.fileValues, ...credentials]);
   const names = spec.services.map(({ name }) => name);
-  return { project: read.project, spec, idle, fileValues, credentials: unlessPublic(credentials, names) };
+  return {
+    project: read.project,
+    spec,
+    idle,
+    fileValues,
+    credentials: unlessPublic(credentials, names),
+  };
 }
 
 function convertedStack(

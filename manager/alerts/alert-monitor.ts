@@ -96,7 +96,10 @@ export class AlertMonitor implements LeaderLoop {
   #onCommit({ events }: Commit): void {
     for (const event of events) {
       // The status of a container that is restarted in its task soon forgets why.
-      if (event.table === 'task' && (event.kind === 'remove' ? hasFailed : wasOutOfMemory)(event.object))
+      if (
+        event.table === 'task' &&
+        (event.kind === 'remove' ? hasFailed : wasOutOfMemory)(event.object)
+      )
         this.#remember(event.object);
       for (const subject of subjectsOfEvent(event)) this.#mark(subject);
     }

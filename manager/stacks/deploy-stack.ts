@@ -8,7 +8,9 @@ import {
   StackDeployment,
   StackRunState,
   StackState,
-  StackStatus, StackSpec } from '#proto';
+  StackStatus,
+  StackSpec,
+} from '#proto';
 import type {
   ImageDigest,
   PortConfig,
@@ -32,7 +34,12 @@ import { leftByRollback, prunedFiles } from './clean-stack.ts';
 import { prunableIn, requireSameClaims } from './namespaces.ts';
 import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
 import { serviceDigests } from './stack-images.ts';
-import { addRevision, findStackRevision, hiddenValuesOf, isSameContent } from './stack-revisions.ts';
+import {
+  addRevision,
+  findStackRevision,
+  hiddenValuesOf,
+  isSameContent,
+} from './stack-revisions.ts';
 import { runStateOf, startService, stoppedOf } from './stop-stack.ts';
 import { isProxyPort } from '../ingress/proxy-ports.ts';
 import { isKnownToAll } from '../store/version-gate.ts';

@@ -8,7 +8,12 @@ import type { ComposeProject } from './model.ts';
 import type { Place } from './node.ts';
 import { normalise } from './normal/normalise.ts';
 import { placeText } from './problem.ts';
-import { credentialsIn, errorWithoutCredentials, unlessPublic, withoutCredentials } from '../plan/private-values.ts';
+import {
+  credentialsIn,
+  errorWithoutCredentials,
+  unlessPublic,
+  withoutCredentials,
+} from '../plan/private-values.ts';
 
 export type { ProjectFiles } from './load/load-project.ts';
 export type * from './model.ts';
@@ -60,6 +65,7 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
     fileValues,
     warnings: [...warnings].map((text) => withoutCredentials(text, credentials)),
     withLocation: (message) => withoutCredentials(withLocation(root, message), credentials),
-    errorWithLocation: (error) => errorWithoutCredentials(errorWithLocation(root, error), credentials),
+    errorWithLocation: (error) =>
+      errorWithoutCredentials(errorWithLocation(root, error), credentials),
   };
 }

@@ -29,7 +29,11 @@ const printed = (value: unknown): string => (value === undefined ? '' : JSON.str
 const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 
 /** The old value of a private variable is hidden too. `hidesRemoved`: so is a removed one, which its file no longer has. */
-function withoutVariables(sides: Pair<string>, isPrivate: IsPrivate, hidesRemoved: boolean): Pair<string> {
+function withoutVariables(
+  sides: Pair<string>,
+  isPrivate: IsPrivate,
+  hidesRemoved: boolean,
+): Pair<string> {
   const [before, after] = [variablesIn(sides[0]), variablesIn(sides[1])];
   const shown = (variables: ReadonlyMap<string, string>): string => {
     const list = [...variables].map(([name, value]) => {
@@ -114,7 +118,9 @@ export function withHiddenValues(
 
 /** The values of a chart are JSON in a string, of which only single ones are to be hidden. */
 function withChartValues(spec: unknown): unknown {
-  const { chart } = (isObject(spec) ? spec : {}) as { readonly chart?: { readonly values?: string } };
+  const { chart } = (isObject(spec) ? spec : {}) as {
+    readonly chart?: { readonly values?: string };
+  };
   if (!chart?.values) return spec;
   return { ...(spec as Fields), chart: { ...chart, values: parsed(chart.values) } };
 }
@@ -142,7 +148,10 @@ function hidePair([a, b]: Pair<unknown>, key: string, isPrivate: IsPrivate): Pai
   }
   if (key === 'image' || key === 'name' || !textsIn(present).some(isPrivate)) return [a, b];
   const isChanged = a !== undefined && printed(a) !== printed(b);
-  return [a === undefined ? a : hiddenText, b === undefined ? b : isChanged ? changedText : hiddenText];
+  return [
+    a === undefined ? a : hiddenText,
+    b === undefined ? b : isChanged ? changedText : hiddenText,
+  ];
 }
 
 /** Two specs in JSON, for a diff. What is private on one side is hidden on both, and still differs if it did. */

@@ -23,7 +23,9 @@ export const isCredentialName = (name: string): boolean =>
 /** Among the values of variables: those with the name of a credential, and the passwords in URLs. */
 export const credentialsIn = (variables: Iterable<readonly [string, string]>): readonly string[] =>
   [...variables]
-    .map(([name, value]) => (isCredentialName(name) ? value : (passwordInUrl.exec(value)?.[1] ?? '')))
+    .map(([name, value]) =>
+      isCredentialName(name) ? value : (passwordInUrl.exec(value)?.[1] ?? ''),
+    )
     .filter((value) => value.length > wordLengthMax && !/^(?:true|false)$/i.test(value));
 
 export const textsIn = (value: unknown): readonly string[] => {
@@ -54,7 +56,8 @@ export function privateTest(values: Iterable<string>): IsPrivate {
 /** Those of the values that a stack has outside of its secrets, at most `hiddenValuesMax`, the longest first. */
 export function valuesIn(stack: object, values: Iterable<string>): readonly string[] {
   const text = textsIn({ ...stack, secrets: undefined }).join('\n');
-  const occurs = (value: string): boolean => value.split(/\s+/).every((word) => text.includes(word));
+  const occurs = (value: string): boolean =>
+    value.split(/\s+/).every((word) => text.includes(word));
   return [...new Set(values)]
     .filter((value) => value.trim() !== '' && spellingsOf(value).some(occurs))
     .toSorted((a, b) => b.length - a.length)
@@ -62,8 +65,10 @@ export function valuesIn(stack: object, values: Iterable<string>): readonly stri
 }
 
 /** Without those that are also part of a name, such as `postgres`: hiding them would garble messages. */
-export const unlessPublic = (credentials: readonly string[], names: readonly string[]): readonly string[] =>
-  credentials.filter((value) => !names.some((name) => name.includes(value)));
+export const unlessPublic = (
+  credentials: readonly string[],
+  names: readonly string[],
+): readonly string[] => credentials.filter((value) => !names.some((name) => name.includes(value)));
 
 /** For errors and warnings. `credentials`: as from `credentialsIn`. */
 export const withoutCredentials = (message: string, credentials: readonly string[]): string =>

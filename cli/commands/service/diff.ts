@@ -23,19 +23,21 @@ export const command: CommandModule = {
       'tsctl service diff web 3',
       'tsctl service diff web 3 5',
     ]);
-    command.action(async (ref: string, from: string | undefined, to: string | undefined, flags: DiffFlags) => {
-      const [earlier, later] = [from, to].map((text) =>
-        text === undefined ? undefined : parseInteger('REVISION', text, 1, countMax),
-      );
-      const revisions = await listRevisions(await cli.connect(), ref);
-      const find = (number: number | undefined, at: number): (typeof revisions)[number] => {
-        const found = number === undefined ? revisions[at] : findRevision(revisions, ref, number);
-        if (found !== undefined) return found;
-        throw new UsageError(`service ${ref} has only one revision`);
-      };
-      const [before, after] = [find(earlier, 1), find(later, 0)];
-      const sides = [describeRevision(before), describeRevision(after)] as const;
-      printDiff(cli, sides, after.hiddenValues ?? [], flags);
-    });
+    command.action(
+      async (ref: string, from: string | undefined, to: string | undefined, flags: DiffFlags) => {
+        const [earlier, later] = [from, to].map((text) =>
+          text === undefined ? undefined : parseInteger('REVISION', text, 1, countMax),
+        );
+        const revisions = await listRevisions(await cli.connect(), ref);
+        const find = (number: number | undefined, at: number): (typeof revisions)[number] => {
+          const found = number === undefined ? revisions[at] : findRevision(revisions, ref, number);
+          if (found !== undefined) return found;
+          throw new UsageError(`service ${ref} has only one revision`);
+        };
+        const [before, after] = [find(earlier, 1), find(later, 0)];
+        const sides = [describeRevision(before), describeRevision(after)] as const;
+        printDiff(cli, sides, after.hiddenValues ?? [], flags);
+      },
+    );
   },
 };

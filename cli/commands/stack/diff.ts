@@ -52,7 +52,12 @@ export const command: CommandModule = {
           const from = earlier ?? previous?.number;
           if (from === undefined) throw new UsageError(`stack ${ref} has only one revision`);
           const after = await read(later ?? current?.number);
-          printDiff(cli, [describe(await read(from)), describe(after)], after.hiddenValues, options);
+          printDiff(
+            cli,
+            [describe(await read(from)), describe(after)],
+            after.hiddenValues,
+            options,
+          );
           return;
         }
         if (later !== undefined)

@@ -76,7 +76,10 @@ export function updateFailed(
   const recheckAtMs = status.completedAtMs + dayMs;
   const isRolledBack = state === UpdateState.ROLLBACK_COMPLETED && previousSpec === undefined;
   if (!isRolledBack || recheckAtMs <= nowMs) return well;
-  const failure = status.canaryCounts === undefined ? (status.cause ?? tally.lastEnded?.status?.error) : undefined;
+  const failure =
+    status.canaryCounts === undefined
+      ? (status.cause ?? tally.lastEnded?.status?.error)
+      : undefined;
   const condition = {
     summary: `the update of service ${name} has failed and was rolled back`,
     cause: failure ? `a new task has failed: ${failure}` : status.message,

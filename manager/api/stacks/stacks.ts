@@ -22,7 +22,8 @@ import { unresolvedWarning } from '../../images/index.ts';
 import {
   contentOf,
   deployStack,
-  findStackRevision, hiddenValuesOf,
+  findStackRevision,
+  hiddenValuesOf,
   manifestSecrets,
   movedPortWarnings,
   renamedWarnings,
@@ -208,7 +209,12 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const revision = isPrevious ? previousGood(tx, stack, given) : given;
         const spec = redactStack(contentOf(tx, revision));
         const hiddenValues = hiddenValuesOf(tx, stack.name);
-        return GetStackResponse.create({ stack, spec, revision: infoOf(revision, stack), hiddenValues });
+        return GetStackResponse.create({
+          stack,
+          spec,
+          revision: infoOf(revision, stack),
+          hiddenValues,
+        });
       });
     },
 

@@ -103,8 +103,9 @@ export function convertLabels(project: ComposeProject, settings: TraefikSettings
 function withoutCredentials<T extends Pick<ServiceSpec, 'labels'>>(object: T): T {
   const labels = Object.entries(object.labels).filter(
     ([label, value]) =>
-      !/^traefik\.http\.middlewares\.[^.]+\.(?:basicauth\.users$|headers\.customrequestheaders\.)/i.test(label) &&
-      !(/\.forwardauth\.address$/i.test(label) && /[?@]/.test(value)),
+      !/^traefik\.http\.middlewares\.[^.]+\.(?:basicauth\.users$|headers\.customrequestheaders\.)/i.test(
+        label,
+      ) && !(/\.forwardauth\.address$/i.test(label) && /[?@]/.test(value)),
   );
   return { ...object, labels: Object.fromEntries(labels) };
 }

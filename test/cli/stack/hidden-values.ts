@@ -33,7 +33,9 @@ test('the cluster remembers which values came from env files', async (t) => {
     ['service', 'diff', 'shop_db'],
     [...detached, '--dry-run', ...without],
     [...detached, '--dry-run', '--format', 'json', ...without],
-    'service update --dry-run --format text --args x --env-add A=1 --env-add LEVEL=x shop_db'.split(' '),
+    'service update --dry-run --format text --args x --env-add A=1 --env-add LEVEL=x shop_db'.split(
+      ' ',
+    ),
   ]) {
     const text = await run(...args);
     t.notRegex(text, /geheim/, args.join(' '));
@@ -51,7 +53,10 @@ test('credentials are known by their names, also from the shell or an earlier ve
   });
   await tsctl(daemon, [...detached, ...(await aCheckout(t, fileWith('old')))]);
   const next = await aCheckout(t, fileWith('new'));
-  for (const command of [['stack', 'diff'], [...detached, '--dry-run']]) {
+  for (const command of [
+    ['stack', 'diff'],
+    [...detached, '--dry-run'],
+  ]) {
     const { out } = await tsctl(daemon, [...command, ...next]);
     t.notRegex(out, /geheim/);
     t.regex(out, /PASSWORD_FILE=\/new/);

@@ -39,7 +39,10 @@ const namesOf = (names: Readonly<Record<number, string>>): readonly string[] =>
   Object.values(names).map((name) => name.toLowerCase().replaceAll('_', '-'));
 
 const passed = { kind: 'passed', text: '' };
-const trials = new Proxy({ missingTools: [] }, { get: (own, key) => Reflect.get(own, key) ?? passed });
+const trials = new Proxy(
+  { missingTools: [] },
+  { get: (own, key) => Reflect.get(own, key) ?? passed },
+);
 
 /** The notes of `why` have no codes: these are their functions, without the suffix. */
 const notes = found('manager/insight/explain/*.ts', /^function (\w+)(?:Notes|Details)\(/gm).concat(

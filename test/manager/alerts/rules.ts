@@ -95,7 +95,11 @@ test('a manager that stops on a running node fires, with the disk that its node 
 test('the remedy for a lost node works for a manager that has the only copy of a volume', async (t) => {
   const world = await AlertWorld.make();
   const spec = NodeSpec.create({ role: NodeRole.MANAGER });
-  await world.changeNode('n1', (node) => ({ ...node, spec, managerStatus: ManagerStatus.create() }));
+  await world.changeNode('n1', (node) => ({
+    ...node,
+    spec,
+    managerStatus: ManagerStatus.create(),
+  }));
   const volume = Volume.create({ id: 'v', spec: VolumeSpec.create({ name: 'db' }), nodeId: 'n1' });
   await world.write((tx) => tx.create('volume', volume));
   await world.loseNode('n1');
@@ -127,7 +131,9 @@ test('a change to a volume that has never had a backup does not resolve its aler
   const spec = VolumeSpec.create({ name: 'db', backup });
   await world.write((tx) => tx.create('volume', Volume.create({ id: 'v', spec, nodeId: 'n1' })));
   await world.minutes(200);
-  await world.write((tx) => tx.update('volume', { ...Volume.create(tx.get('volume', 'v')), epoch: 2 }));
+  await world.write((tx) =>
+    tx.update('volume', { ...Volume.create(tx.get('volume', 'v')), epoch: 2 }),
+  );
   await world.minutes(10);
   t.deepEqual(world.received(), ['firing backup-overdue db']);
 });
@@ -181,7 +187,10 @@ for (const [afterMs, historyLimit] of [
     const world = await AlertWorld.make();
     await world.write((tx) => {
       for (const { spec, ...rest } of tx.list('cluster'))
-        tx.update('cluster', { ...rest, spec: spec && { ...spec, taskHistoryLimit: historyLimit } });
+        tx.update('cluster', {
+          ...rest,
+          spec: spec && { ...spec, taskHistoryLimit: historyLimit },
+        });
     });
     const id = await create(world, stackService('web'));
     await crash(world, id, 6, afterMs);
@@ -208,7 +217,10 @@ test('restarts inside a task count as crashes', async (t) => {
     endedAtMs.push(world.clock.now());
     const [task] = world.running(id);
     const init = { count, streak: 1, endedAtMs: [...endedAtMs], lastReason: 'non-zero exit (3)' };
-    const status = TaskStatus.create({ ...task?.status, localRestarts: LocalRestarts.create(init) });
+    const status = TaskStatus.create({
+      ...task?.status,
+      localRestarts: LocalRestarts.create(init),
+    });
     await world.write((tx) => task && tx.update('task', { ...task, status }));
   }
   t.deepEqual(world.received(), ['firing crash-loop web']);
@@ -285,7 +297,10 @@ test('a failing log drain is not resolved by a leader without reports, or a lost
   const report = () => world.drainErrors.set('n1', '').set('n2', 'connection refused');
   report();
   await world.minutes(6);
-  t.is((await alertOf(world, 'log-drain-failing'))?.cause, 'n2 cannot send to it: connection refused');
+  t.is(
+    (await alertOf(world, 'log-drain-failing'))?.cause,
+    'n2 cannot send to it: connection refused',
+  );
   world.drainErrors.clear();
   await world.changeLeader();
   await world.minutes(3);

@@ -125,7 +125,14 @@ async function twoStacks(options: TestControlOptions = {}) {
   await store.update((tx) => tx.create('node', aReadyNode('n1', 'host1', { description })));
   for (const round of [1, 2])
     for (const spec of [stackSpec('shop', 8001, round), stackSpec('zebra', 8002, round)])
-      await control.deployStack(DeployStackRequest.create({ spec, isImageUnresolved: true, hiddenValues: [`${spec.name}-value`] }), root);
+      await control.deployStack(
+        DeployStackRequest.create({
+          spec,
+          isImageUnresolved: true,
+          hiddenValues: [`${spec.name}-value`],
+        }),
+        root,
+      );
   const loose = {
     spec: aSpec({ name: 'zebra-loose', mode: replicated(0) }),
     isImageUnresolved: true,

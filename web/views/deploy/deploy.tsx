@@ -46,11 +46,18 @@ async function planOf(draft: Draft): Promise<Planned> {
   await requireContentSupport(connection, spec);
   await requireRouteSupport(connection, spec.services);
   const { isPruning } = draft;
-  const deployStack = DeployStackRequest.create({ spec, isPruning, isImageUpdated: true, hiddenValues: valuesIn(spec, hidden) });
+  const deployStack = DeployStackRequest.create({
+    spec,
+    isPruning,
+    isImageUpdated: true,
+    hiddenValues: valuesIn(spec, hidden),
+  });
   const change = { request: { kind: 'deployStack', deployStack } } as const;
   const answer = await call(ControlService.planChanges, { change, isKept: true }, limits);
   const whole = answer.plan ?? ChangePlan.create();
-  const plan = withHiddenValues(whole, [...hidden, ...answer.hiddenValues], { keepsVariables: true });
+  const plan = withHiddenValues(whole, [...hidden, ...answer.hiddenValues], {
+    keepsVariables: true,
+  });
   const cautions = cautionsOf(whole, { findings, guesses });
   const warnings = [...texts, ...plan.warnings];
   return { name: spec.name, plan: { ...plan, warnings }, cautions, sealed: answer.sealed };

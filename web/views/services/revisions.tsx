@@ -24,7 +24,8 @@ interface ItemProps {
 function Item({ service, shown, before, isCurrent }: ItemProps): JSX.Element {
   const { createdAtMs = 0, author = '', sameAs = 0 } = shown.revision.info ?? {};
   const changed = before && changedFields(fieldsOf(before), fieldsOf(shown));
-  const fields = changed && withHiddenFields(changed, shown.hiddenValues ?? [], { keepsVariables: true });
+  const fields =
+    changed && withHiddenFields(changed, shown.hiddenValues ?? [], { keepsVariables: true });
   return (
     <li class="padded column">
       <div class="row">
