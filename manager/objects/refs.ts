@@ -127,6 +127,12 @@ export function findStack(tx: ReadTransaction, ref: string): Stack {
   requireRef('stack', ref);
   const found = tx.get('stack', ref) ?? tx.byName('stack', ref);
   if (found !== undefined) return found;
+  if ([...tx.byIndex('service', 'stack', ref)].some(({ isRemoving }) => !isRemoving))
+    throw notFound(
+      'stack',
+      ref,
+      "it has services, but no revisions: use 'docker stack', or take it over with 'tsctl stack deploy'",
+    );
   const stack = tx.get('stack', idByPrefix(tx, 'stack', ref));
   if (stack === undefined) throw notFound('stack', ref);
   return stack;

@@ -4,23 +4,30 @@ import { addListFlags } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';
 import type { ListOptions } from '../../output/list.ts';
 import { ago } from '#spec/units';
-import { listStacks } from '#client/stack/list-stacks';
+import { listAllStacks } from '#client/stack/list-stacks';
 import { stackStateText } from '../../stack/states.ts';
 
 export const command: CommandModule = {
   configure(command, cli) {
+    command.description(
+      "Lists stacks. One that is 'unmanaged' has no revisions, because it was deployed with 'docker stack deploy' or its services were only given its label.",
+    );
     addListFlags(command, ['tsctl stack ls', "tsctl stack ls --format '{{.Name}}'"], 'names');
     command.action(async (options: ListOptions) => {
       const nowMs = cli.clock.now();
       printList(cli, options, {
         headers: ['NAME', 'SERVICES', 'REVISION', 'STATE', 'DEPLOYED'],
-        items: await listStacks(await cli.connect()),
+        items: await listAllStacks(await cli.connect()),
         row: ({ stack, services }) => [
           stack.name,
           String(services),
-          String(stack.revision),
-          stackStateText(stack),
-          ago(nowMs, stack.status?.startedAtMs ?? 0),
+          ...(stack.revision === 0
+            ? ['-', 'unmanaged', '-']
+            : [
+                String(stack.revision),
+                stackStateText(stack),
+                ago(nowMs, stack.status?.startedAtMs ?? 0),
+              ]),
         ],
         id: ({ stack }) => stack.name,
         name: ({ stack }) => stack.name,

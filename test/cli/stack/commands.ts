@@ -480,6 +480,7 @@ test('stop and start wait for the managers, and report failures and other comman
     const daemon = new FakeDaemon()
       .on(ControlService.stopStack, () => ({ stack }))
       .on(ControlService.startStack, () => ({ stack }))
+      .on(ControlService.listServices, () => ListServicesResponse.create())
       .on(ControlService.listStacks, () => {
         const runStatus = StackRunStatus.create(steps.shift());
         return ListStacksResponse.create({ stacks: [{ ...stack, runStatus }], services: [1] });

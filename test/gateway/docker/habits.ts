@@ -162,3 +162,16 @@ test.serial('a container runs where its local volume is, or is refused', async (
   await tsctl('node update --availability drain host1');
   t.regex(await create('drained', '/tmp:/t'), /host1.*--availability active/);
 });
+
+test.serial(
+  'tsctl lists a stack that docker has deployed, and says how to remove it',
+  async (t) => {
+    const input = 'version: "3.8"\nservices: {web: {image: "web:1", deploy: {replicas: 0}}}';
+    await docker.run('stack deploy --resolve-image never -c - shop'.split(' '), { input });
+    t.regex(await tsctl('stack ls'), /^shop +1 +- +unmanaged +-$/m);
+    t.regex(await tsctl('stack services shop'), /shop_web/);
+    await t.throwsAsync(tsctl('stack rm shop'), { message: /no revisions: use 'docker stack'/ });
+    await docker.run(['stack', 'rm', 'shop']);
+    t.notRegex(await tsctl('stack ls'), /shop/);
+  },
+);
