@@ -54,7 +54,6 @@ const refused: readonly (readonly [what: string, instead: string, ...routes: str
     'POST /networks/{ref}/connect',
     'POST /networks/{ref}/disconnect',
   ],
-  ['reports of disk usage', "use 'tsctl image ls' and 'tsctl volume ls'", 'GET /system/df'],
 ];
 
 export const refusals: Routes = Object.fromEntries(

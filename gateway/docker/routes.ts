@@ -14,12 +14,14 @@ import { taskRoutes } from './services/tasks.ts';
 import { membershipRoutes } from './swarm/membership.ts';
 import { nodeRoutes } from './swarm/nodes.ts';
 import { swarmRoutes } from './swarm/swarm.ts';
+import { diskUsageRoutes } from './system/disk-usage.ts';
 import { eventRoutes } from './system/events.ts';
 import { systemRoutes } from './system/system.ts';
 
 /** Called once for each server. */
 export const allRoutes = (): readonly Routes[] => [
   systemRoutes,
+  diskUsageRoutes,
   eventRoutes,
   membershipRoutes,
   swarmRoutes,

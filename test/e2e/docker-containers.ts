@@ -124,6 +124,7 @@ test.serial('dockerode: images, from a registry and from an archive', async (t) 
   t.like(await copy.remove(), [{ Untagged: 'app:2' }]);
   await writeFile(join(folder, 'app.tar'), archive);
   t.regex(await text(await client.loadImage(join(folder, 'app.tar'))), /Loaded image: app:2\\n/);
+  t.true(JSON.stringify(await client.df()).includes(Id));
   t.deepEqual(await client.pruneImages(), { ImagesDeleted: [], SpaceReclaimed: 0 });
 });
 

@@ -86,22 +86,22 @@ async function removeImage(request: DockerRequest): Promise<readonly object[]> {
   ];
 }
 
+export const listedImageJson = (request: DockerRequest, image: ClusterImage) => ({
+  Id: image.digest,
+  ParentId: '',
+  ...repositoryNames(image),
+  Created: Math.floor(image.createdAtMs / 1000),
+  Size: image.sizeBytes,
+  VirtualSize: request.version < 44 ? image.sizeBytes : undefined,
+  SharedSize: -1,
+  Containers: -1,
+  Labels: null,
+});
+
 export const imageRoutes: Routes = {
   async 'GET /images/json'(request) {
     const images = selected(request, await clusterImages(request.connection));
-    return json(
-      images.map((image) => ({
-        Id: image.digest,
-        ParentId: '',
-        ...repositoryNames(image),
-        Created: Math.floor(image.createdAtMs / 1000),
-        Size: image.sizeBytes,
-        VirtualSize: request.version < 44 ? image.sizeBytes : undefined,
-        SharedSize: -1,
-        Containers: -1,
-        Labels: null,
-      })),
-    );
+    return json(images.map((image) => listedImageJson(request, image)));
   },
 
   async 'GET /images/{ref...}/json'(request) {

@@ -180,22 +180,28 @@ async function removeVolume(request: DockerRequest): Promise<void> {
   );
 }
 
+/** `used`: the names of those that a container or a service mounts. */
+export async function allVolumes(request: DockerRequest) {
+  const [volumes, locals, { services }] = await Promise.all([
+    listVolumes(request.connection),
+    localVolumes(request),
+    listServices(request.connection),
+  ]);
+  const [labels, used] = [mountLabels(services), await volumeUsers(request, services)];
+  const byName = new Map(
+    [...locals.keys()].map((name) => [name, volumeJson(name, labels.get(name) ?? {})]),
+  );
+  for (const volume of volumes)
+    if (!volume.isRemoving) byName.set(volume.spec?.name ?? '', clusterVolumeJson(volume));
+  return { volumes: [...byName.values()], used };
+}
+
 export const volumeRoutes: Routes = {
   async 'GET /volumes'(request) {
     const filters = request.query.filters(['dangling', 'driver', 'label', 'name']);
     const isDangling = filters.flag('dangling');
-    const [volumes, locals, { services }] = await Promise.all([
-      listVolumes(request.connection),
-      localVolumes(request),
-      listServices(request.connection),
-    ]);
-    const [labels, used] = [mountLabels(services), await volumeUsers(request, services)];
-    const byName = new Map(
-      [...locals.keys()].map((name) => [name, volumeJson(name, labels.get(name) ?? {})]),
-    );
-    for (const volume of volumes)
-      if (!volume.isRemoving) byName.set(volume.spec?.name ?? '', clusterVolumeJson(volume));
-    const Volumes = [...byName.values()].filter(
+    const { volumes, used } = await allVolumes(request);
+    const Volumes = volumes.filter(
       (one) =>
         filters.equals('driver', one.Driver) &&
         filters.pattern('name', one.Name) &&

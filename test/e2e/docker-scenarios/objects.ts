@@ -1,9 +1,6 @@
 /** What is read back of networks, volumes, secrets, configs and images. */
 import { at, filters, lean, omit, pick } from '#test/_support/docker-scenarios/fields';
-import type {
-  ScenarioRun,
-  Scenarios,
-} from '#test/_support/docker-scenarios/scenario';
+import type { ScenarioRun, Scenarios } from '#test/_support/docker-scenarios/scenario';
 import { poll } from '#test/_support/poll';
 
 const vni = 'com.docker.network.driver.overlay.vxlanid_list';
@@ -105,5 +102,26 @@ export const scenarios: Scenarios = {
         s.see(path, pick(await s.tryApi(`GET /${path.replace('*', s.name)}`), 'status body'));
       s.see('volume', (await s.tryApi(`GET /volumes/${s.name}`)).status);
     },
+  },
+  'disk usage': {
+    async run(s) {
+      await s.docker('volume', 'create', s.name);
+      await s.docker('run', '--name', s.name, '-v', `${s.name}:/v`, 'box:2', 'true');
+      const usage = await s.api<Record<string, unknown[]>>('GET /system/df');
+      const own = (kind: string, name: string): unknown =>
+        usage[kind]?.find((one) => JSON.stringify(one).includes(name));
+      s.see('kinds', Object.keys(usage).toSorted());
+      s.see('image', pick(own('Images', 'box:2'), 'RepoTags Containers'));
+      s.see('container', pick(own('Containers', s.name), 'Names State'));
+      s.see('volume', pick(own('Volumes', s.name), 'Name UsageData.RefCount'));
+      s.see(
+        'only volumes',
+        pick(await s.api('GET /system/df?type=volume'), 'Images Containers LayersSize'),
+      );
+      s.see('unknown type', pick(await s.tryApi('GET /system/df?type=x'), 'status body'));
+      s.see('table', await s.docker('system', 'df', '--format', '{{.Type}}'));
+      s.see('details', (await s.docker('system', 'df', '-v')).includes(s.name));
+    },
+    isAlone: true,
   },
 };
