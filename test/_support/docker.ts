@@ -14,14 +14,19 @@ export type CliVersion = (typeof cliVersions)[number];
 
 const cache = '/var/cache/tessera-tests';
 
-/** The path of a program from conda-forge. The first call on a machine installs it, so tests that use it are long. */
-export async function condaProgram(name: string, version: string, file: string): Promise<string> {
+/** The path of a program from conda-forge. The first call on a machine installs it, so tests that use it are long. `others`: packages that it needs. */
+export async function condaProgram(
+  name: string,
+  version: string,
+  file: string,
+  others: readonly string[] = [],
+): Promise<string> {
   const folder = join(cache, name);
   const program = join(folder, 'bin', file);
   if (existsSync(program)) return program;
   mkdirSync(cache, { recursive: true });
-  const install = '[ -x "$1" ] || micromamba create -y -p "$0" -c conda-forge "$2"';
-  const argv = ['sh', '-c', install, folder, program, `${name}=${version}`];
+  const install = '[ -x "$1" ] || { shift; micromamba create -y -p "$0" -c conda-forge "$@"; }';
+  const argv = ['sh', '-c', install, folder, program, `${name}=${version}`, ...others];
   await run(['flock', `${folder}.lock`, ...argv], { deadlineMs: 600_000 });
   return program;
 }

@@ -143,6 +143,9 @@ function securityOptions({ main: { security } }: Container, { given }: Written) 
   ]);
 }
 
+const asSpelled = (capabilities: readonly string[], given: readonly string[] = []) =>
+  orNull(capabilities.map((name) => given.find((one) => one.toUpperCase() === name) ?? name));
+
 const each = <Value>(value: Value, names: string): Readonly<Record<string, Value>> =>
   Object.fromEntries(names.split(' ').map((name) => [name, value]));
 
@@ -187,8 +190,8 @@ export function hostConfigJson(container: Container, written: Written) {
     RestartPolicy: { Name: 'no', MaximumRetryCount: 0 },
     AutoRemove: hasRunFlag(container, 'rm'),
     LogConfig: { Type: logs?.Name || 'json-file', Config: logs?.Options ?? {} },
-    CapAdd: orNull(main.capabilityAdd),
-    CapDrop: orNull(main.capabilityDrop),
+    CapAdd: asSpelled(main.capabilityAdd, host.CapAdd),
+    CapDrop: asSpelled(main.capabilityDrop, host.CapDrop),
     Dns: spec.dns?.nameservers ?? [],
     DnsOptions: spec.dns?.options ?? [],
     DnsSearch: spec.dns?.search ?? [],

@@ -38,6 +38,7 @@ const hostConfig = struct(
     ExtraHosts: texts,
     GroupAdd: texts,
     Init: flag,
+    IpcMode: text,
     Isolation: text,
     OomScoreAdj: asInService,
     Privileged: flag,
@@ -56,7 +57,7 @@ const hostConfig = struct(
     // The client writes this file.
     ContainerIDFile: text,
   },
-  `VolumeDriver VolumesFrom Annotations Links Cgroup CgroupParent CgroupnsMode IpcMode PidMode UTSMode
+  `VolumeDriver VolumesFrom Annotations Links Cgroup CgroupParent CgroupnsMode PidMode UTSMode
   UsernsMode StorageOpt Runtime MaskedPaths ReadonlyPaths Capabilities CpuShares CpuPeriod CpuQuota
   CpuRealtimePeriod CpuRealtimeRuntime CpusetCpus CpusetMems CpuCount CpuPercent BlkioWeight
   BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps

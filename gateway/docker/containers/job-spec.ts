@@ -26,6 +26,7 @@ function refuseFields({ HostConfig: host = {}, ...given }: CreateBody): void {
   const { MemorySwappiness = -1, NetworkMode = '' } = host;
   refuse('HostConfig.RestartPolicy', !['', 'no'].includes(restart), "use 'docker service create'");
   refuse('HostConfig.PublishAllPorts', host.PublishAllPorts, 'publish each port with -p');
+  refuse('this HostConfig.IpcMode', (host.IpcMode || 'private') !== 'private', 'use private');
   refuse('HostConfig.MemorySwappiness', MemorySwappiness > 0, 'use --memory-swap');
   refuse(
     'the network of another container',

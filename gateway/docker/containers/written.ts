@@ -22,13 +22,24 @@ export function withWritten(spec: ServiceSpec, { given, image }: Written): Servi
   const { Image, Entrypoint, ExposedPorts, Volumes, AttachStdin, AttachStdout } = given;
   const { AttachStderr, StdinOnce, StopSignal, HostConfig: host = {} } = given;
   const { Binds, Tmpfs, ShmSize, Mounts, PortBindings, SecurityOpt, NetworkMode, Init } = host;
+  const { CapAdd, CapDrop } = host;
   const { Env, Cmd, Entrypoint: imageEntrypoint, Healthcheck, ...open } = image;
   const notes = {
     Config: {
       ...{ Image, ExposedPorts, Volumes, AttachStdin, AttachStdout, AttachStderr, StdinOnce },
       ...{ StopSignal, Entrypoint: Entrypoint?.[0] === '' ? [''] : undefined },
     },
-    HostConfig: { Binds, Tmpfs, ShmSize, PortBindings, SecurityOpt, NetworkMode, Init },
+    HostConfig: {
+      Binds,
+      Tmpfs,
+      ShmSize,
+      PortBindings,
+      SecurityOpt,
+      NetworkMode,
+      Init,
+      CapAdd,
+      CapDrop,
+    },
     'HostConfig.Options': { Mounts },
     Image: open,
     'Image.Options': { Env, Cmd, Entrypoint: imageEntrypoint, Healthcheck },

@@ -80,6 +80,24 @@ export const scenarios: Scenarios = {
       ...{ RestartPolicy: { Name: '' }, PortBindings: {}, MemorySwappiness: -1 },
     },
   }),
+  'capabilities keep their spelling': posted({
+    Image: 'box:1',
+    HostConfig: { CapAdd: ['net_admin'], CapDrop: ['CHOWN'] },
+  }),
+  'a copy from what was read back': {
+    async run(s) {
+      await started(s, '-e A=b -m 64m -v NAME:/data --tmpfs /scratch -p 80 configured:1');
+      const { Config, HostConfig, NetworkSettings } = await inspect(s);
+      await s.docker('rm', '-f', s.name);
+      const NetworkingConfig = {
+        EndpointsConfig: { bridge: omit(at(NetworkSettings, 'Networks.bridge'), 'MacAddress') },
+      };
+      const body = { ...omit(Config, 'Hostname'), HostConfig, NetworkingConfig };
+      await s.api(`POST /containers/create?name=${s.name}`, body);
+      seeSettings(s, await inspect(s));
+      await s.docker('start', s.name);
+    },
+  },
   'fields that Docker does not have are ignored': posted({
     ...{ Image: 'box:1', Name: 'other', Detach: true },
     HostConfig: { Portainer: { id: 1 } },
