@@ -439,7 +439,8 @@ test('canaries get their share, and requests and errors are counted across a rel
   t.true(errors >= 8 && errors <= 12, String(errors));
   const { services, tasks } = await proxy.agent.stats();
   t.like(services.get('a'), { requests: 100, errors });
-  t.deepEqual(tasks.get('new'), { requests: errors, errors });
+  t.deepEqual(tasks.get('new'), { requests: errors, errors, answered: 0 });
+  t.is(tasks.get('a1')?.answered, tasks.get('a1')?.requests);
   t.is(tasks.get('a1')?.errors, 0);
   t.regex(await proxy.metrics.render(), /^tessera_proxy_requests_total\{service="a"\} 100$/m);
 });
