@@ -27,6 +27,12 @@ export function replicasIn(context: Context, object: KubernetesObject): number {
   return kept;
 }
 
+/** Kubernetes leaves the running pods of a ReplicaSet or ReplicationController alone. */
+export function noteReplacedPods(context: Context, object: KubernetesObject): void {
+  if (object.kind.startsWith('Replica') && liveOf(context, object) !== undefined)
+    object.root.note('unlike in Kubernetes, a changed template replaces the running pods');
+}
+
 export const isSuspendedIn = (context: Context, cronJob: KubernetesObject): boolean =>
   cronJob.root.get('spec', 'suspend').boolean() ??
   liveOf(context, cronJob)?.spec?.job?.schedule?.isSuspended === true;

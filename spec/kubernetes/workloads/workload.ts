@@ -14,7 +14,7 @@ import type { Claim, Claims } from '../storage/claims.ts';
 import { partLabels, shortened } from '../storage/part-names.ts';
 import type { Labels } from '../storage/part-names.ts';
 import { jobOf, singlePodOf } from './jobs.ts';
-import { replicasIn } from './live-values.ts';
+import { noteReplacedPods, replicasIn } from './live-values.ts';
 import { updateOf } from './updates.ts';
 
 /** Of objects with the same name, the one whose kind is listed first gives it to its service. */
@@ -109,6 +109,7 @@ function settingsOf(
   if (kind === 'Pod') return singlePodOf(object, pod, converted.task);
   if (isJob(kind)) return jobOf(context, object, spec, pod, converted.task);
   pod.get('restartPolicy').choice(['Always']);
+  noteReplacedPods(context, object);
   const update = updateOf(kind, spec, converted, replicas);
   return {
     task: converted.task,

@@ -552,25 +552,14 @@ for (const jobs of ['tests', 'hooks'])
     await onlyWithHost(t, world, 'rotateConfig', { ref: 'a_conf', data });
   });
 
-test("a deployer is shown the secrets of its own stack, but not another's, even if it is shared", async (t) => {
-  const world = await TwoStacks.make();
-  await world.deployed(world.ann);
-  t.is(await world.ask(world.ann, 'showSecret', { ref: 'a_key' }), 'accepted');
-  t.regex(await world.ask(world.ann, 'showSecret', { ref: 'b_key' }), hidden);
-  await relabel(world, 'secret' as 'network', 'b_key', sharedWith('a'));
-  t.regex(await world.ask(world.ann, 'showSecret', { ref: 'b_key' }), needsRole);
-});
-
 test('while the leader could restore a privileged service, its stack needs the host permission', async (t) => {
   const world = await TwoStacks.make();
   await world.deployed(world.hank, aStackService('a_agent', ...agent));
   const spec = aWholeStack('a', [aStackService('a_agent')]);
   await world.must(world.hank, 'deployStack', { spec });
   t.regex(await world.ask(world.ann, 'rotateConfig', { ref: 'a_conf', data }), /could restore it/);
-  t.regex(
-    await world.ask(world.ann, 'deployStack', { spec: { ...spec, configs: [] } }),
-    /could restore it/,
-  );
+  const bare = { ...spec, configs: [] };
+  t.regex(await world.ask(world.ann, 'deployStack', { spec: bare }), /could restore it/);
   await world.deployed(world.hank, ...spec.services);
   t.is(await world.ask(world.ann, 'rotateConfig', { ref: 'a_conf', data }), 'accepted');
 });

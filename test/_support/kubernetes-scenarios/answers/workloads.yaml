@@ -104,6 +104,13 @@ replicaset-scale:
     - ready: 2
     - null
     - ready: 1
+replicaset-changed-template:
+  kubernetes: v1.34.3
+  digest: f96b93c44cba
+  answers:
+    - accepted
+    - accepted
+    - v1
 statefulset-start-and-stop-order:
   kubernetes: v1.34.3
   digest: d912e2519f1a

@@ -151,6 +151,11 @@ replicaset-scale:
   - {scale: replicaset/web, replicas: 1}
   - {pods: replicaset/web, until: {ready: 1}}
 
+replicaset-changed-template:
+  - {apply: [{<<: *deployment, kind: ReplicaSet}], with: {VERSION: 1}}
+  - {apply: [{<<: *deployment, kind: ReplicaSet}], with: {VERSION: 2}}
+  - {exec: replicaset/web, run: echo $VERSION, differs: {answer: v2, message: a changed template replaces}}
+
 statefulset-start-and-stop-order:
   - apply: [*witness, *witness-service, &ordered {<<: *set, spec: {<<: *spec, serviceName: web, template: *reporter}}]
     with: {NAME: $HOSTNAME, REPLICAS: 3}
