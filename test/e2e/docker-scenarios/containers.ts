@@ -12,9 +12,10 @@ const inspect = (s: ScenarioRun): Promise<Observations> => s.api(`GET /container
 const listed = async (s: ScenarioRun): Promise<unknown> =>
   at(await s.api(`GET /containers/json?all=1&${filters({ name: [s.name] })}`), '0');
 
-/** The order of variables and mounts has no meaning, nor has where a node keeps a volume. */
+/** The order of variables, binds and mounts has no meaning, nor has where a node keeps a volume. */
 function seeSettings(s: ScenarioRun, container: Observations): void {
   const Env = (at(container, 'Config.Env') as string[] | null)?.toSorted();
+  const Binds = (at(container, 'HostConfig.Binds') as string[] | null)?.toSorted() ?? null;
   const mounts = (container['Mounts'] as Observations[])
     .map((one) => (one['Type'] === 'volume' ? omit(one, 'Source') : one))
     .toSorted((a, b) => String(a['Destination']).localeCompare(String(b['Destination'])));
@@ -22,7 +23,10 @@ function seeSettings(s: ScenarioRun, container: Observations): void {
   s.see('Config', { ...(container['Config'] as object), Env });
   s.see(
     'HostConfig',
-    lean(omit(container['HostConfig'], 'MaskedPaths ReadonlyPaths CgroupnsMode Runtime')),
+    lean({
+      ...omit(container['HostConfig'], 'MaskedPaths ReadonlyPaths CgroupnsMode Runtime'),
+      Binds,
+    }),
   );
   s.see('Mounts', mounts);
 }
