@@ -33,12 +33,12 @@ function commandsFor(line: string, spec: StackSpec): readonly string[] {
   switch (words.find((word) => verbs.includes(word))) {
     case undefined:
       return [];
+    // Notes run the application's own image as a client.
+    case 'run':
     case 'exec':
       return [`tsctl exec -it ${serviceIn(line, spec)} sh`];
     case 'logs':
       return [`tsctl service logs ${serviceIn(line, spec)}`];
-    case 'run':
-      return [`tsctl run --rm -it --like ${serviceIn(line, spec)} sh`];
     case 'port-forward':
       return [
         'tsctl route ls    # there is no port-forward: enable the Ingress, or use a NodePort Service',
