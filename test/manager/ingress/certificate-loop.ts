@@ -113,6 +113,30 @@ test('nothing is sent before Retry-After, by no leader, for no name, and not by 
   await world.untilIssued('blog.example.com');
 });
 
+test('Retry-After of a day on an unfinished order delays it by minutes, and does not forbid a retry', async (t) => {
+  for (const isRetried of [false, true]) {
+    const world = await CertificateWorld.with([app]);
+    const headers = { 'replay-nonce': 'nonce', 'retry-after': '86400' };
+    world.intercept = (path) =>
+      path.startsWith('/order/') ? { status: 200, headers, text: '{"status":"pending"}' } : undefined;
+    await world.clock.advance(5_000);
+    t.regex(world.status(app).lastError, /still working/);
+    world.intercept = () => undefined;
+    if (isRetried) await retry(world);
+    await world.untilIssued(app, isRetried ? 65_000 : 125_000);
+    t.is(world.orders.length, 1);
+  }
+});
+
+test("a link at the end of an authority's long message stays whole", async (t) => {
+  const world = await CertificateWorld.with([app]);
+  const link = `https://authority.example/unpause?jwt=${'x'.repeat(600)}`;
+  world.intercept = (path) =>
+    path === '/new-order' ? problem(429, 'rateLimited', `${app} is paused: see ${link}`) : undefined;
+  await world.clock.advance(5_000);
+  t.true(world.status(app).lastError.includes(link));
+});
+
 test('a limit of one domain does not hold up other names, and a refused nonce is replaced', async (t) => {
   const world = await CertificateWorld.with([app]);
   let count = 0;

@@ -22,6 +22,8 @@ const runningPerStackMax = 4;
 /** At most five in the first hour, which is what Let's Encrypt allows of failed validations. */
 const afterRefusal = { baseMs: 180_000, maxMs: 6 * hourMs, jitter: 0.2 };
 const afterTrouble = { baseMs: 5_000, maxMs: hourMs / 4, jitter: 0.2 };
+/** Retry-After on an unfinished order is an estimate, not a limit: ZeroSSL may name a day for what takes minutes. */
+const unfinishedWaitMaxMs: Ms = 120_000;
 /** A check that has failed for this long may be wrong itself, so the authority gets to try. */
 const checkTrustedMs: Ms = hourMs;
 
@@ -107,7 +109,10 @@ export function afterFailure(
   const attempts = continued(old, acme, nowMs);
   const known = error instanceof AcmeError ? error : undefined;
   const backoff = known?.isFinal || known?.status === 429 ? afterRefusal : afterTrouble;
-  const retryAfterMs = Math.max(known?.retryAtMs ?? 0, attempts.retryAfterMs);
+  const askedMs = known?.retryAtMs ?? 0;
+  const isUnfinished = known?.status === 202;
+  const retryAfterMs = Math.max(isUnfinished ? 0 : askedMs, attempts.retryAfterMs);
+  const estimateMs = Math.min(askedMs, nowMs + unfinishedWaitMaxMs);
   // Attempts that ran at the same time count once.
   const isRepeat = attempts.nextAtMs > nowMs;
   const ownMs = isRepeat
@@ -116,8 +121,8 @@ export function afterFailure(
   return {
     ...attempts,
     failureCount: attempts.failureCount + (isRepeat ? 0 : 1),
-    lastError: printable(messageOf(error)).slice(0, 500),
-    nextAtMs: Math.round(Math.max(ownMs, retryAfterMs)),
+    lastError: printable(messageOf(error)),
+    nextAtMs: Math.round(Math.max(ownMs, estimateMs, retryAfterMs)),
     retryAfterMs,
     checkFailingSinceMs: 0,
   };
