@@ -16,6 +16,8 @@ export const providerTypes = {
 export interface ProviderOptions {
   readonly clientId?: string;
   readonly clientSecretFile?: string;
+  readonly dashboardClientId?: string;
+  readonly dashboardClientSecretFile?: string;
   readonly scope?: readonly string[];
   readonly groupsClaim?: string;
   readonly ca?: string;
@@ -29,11 +31,16 @@ export function addProviderFlags(command: Command): void {
       "file with the client's secret, or '-' for standard input",
     )
     .option(
+      '--dashboard-client-id <id>',
+      'ID of a second client for logins to the dashboard (default: the same client)',
+    )
+    .option('--dashboard-client-secret-file <file>', "file with that client's secret")
+    .option(
       '--scope <scope>',
       'scope to ask for (repeatable; default: profile, email, and groups and offline_access if offered)',
       collect,
     )
-    .option('--groups-claim <claim>', "claim with a person's groups (default groups)")
+    .option('--groups-claim <claim>', "claim with a person's groups, such as realm_access.roles (default groups)")
     .option('--ca <file>', "root certificates to trust for the provider (default: the system's)");
 }
 
@@ -45,7 +52,14 @@ export async function providerFields(
   const { clientId, clientSecretFile, scope, groupsClaim, ca } = options;
   const secret =
     clientSecretFile && (await readInput(cli, '--client-secret-file', clientSecretFile));
+  const { dashboardClientId, dashboardClientSecretFile: dashboardFile } = options;
+  if ([clientSecretFile, dashboardFile, ca].filter((path) => path === '-').length > 1)
+    throw new UsageError('only one file can be read from standard input');
+  const dashboardSecret =
+    dashboardFile && (await readInput(cli, '--dashboard-client-secret-file', dashboardFile));
   return {
+    ...(dashboardClientId !== undefined && { dashboardClientId }),
+    ...(dashboardSecret !== undefined && { dashboardClientSecret: dashboardSecret.trim() }),
     ...(clientId !== undefined && { clientId }),
     ...(secret !== undefined && { clientSecret: secret.trim() }),
     ...(scope !== undefined && {

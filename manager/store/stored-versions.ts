@@ -19,6 +19,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'RegistryLogin.isShared': 4,
   'Cluster.logDrains': 5,
   'LogDrain.format': 6,
+  'ProviderSpec.dashboardClientId': 6,
+  'ProviderSpec.dashboardClientSecret': 6,
   'ClusterSpec.logs': 5,
   'NetworkAttachmentConfig.isIsolated': 5,
   'ClusterSpec.images': 1,

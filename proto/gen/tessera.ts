@@ -29094,6 +29094,8 @@ export interface ProviderSpec {
   readonly clientSecret?: string | undefined;
   readonly scopes: readonly string[];
   readonly groupsClaim: string;
+  readonly dashboardClientId?: string | undefined;
+  readonly dashboardClientSecret?: string | undefined;
 }
 export const ProviderSpec: MessageCodec<ProviderSpec> = {
   typeName: 'tessera.v1.ProviderSpec',
@@ -29106,6 +29108,8 @@ export const ProviderSpec: MessageCodec<ProviderSpec> = {
     { name: 'clientSecret', number: 6, type: 'string', shape: 'one' },
     { name: 'scopes', number: 7, type: 'string', shape: 'list' },
     { name: 'groupsClaim', number: 8, type: 'string', shape: 'one' },
+    { name: 'dashboardClientId', number: 9, type: 'string', shape: 'one' },
+    { name: 'dashboardClientSecret', number: 10, type: 'string', shape: 'one' },
   ],
   create(init) {
     return { name: '', type: 0, issuer: '', caPem: '', clientId: '', scopes: [], groupsClaim: '', ...init };
@@ -29119,6 +29123,8 @@ export const ProviderSpec: MessageCodec<ProviderSpec> = {
     if (m.clientSecret !== undefined) w.uint32(50).string(m.clientSecret);
     for (const v of m.scopes) w.uint32(58).string(v);
     if (m.groupsClaim !== '') w.uint32(66).string(m.groupsClaim);
+    if (m.dashboardClientId !== undefined) w.uint32(74).string(m.dashboardClientId);
+    if (m.dashboardClientSecret !== undefined) w.uint32(82).string(m.dashboardClientSecret);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -29154,6 +29160,12 @@ export const ProviderSpec: MessageCodec<ProviderSpec> = {
           break;
         case 8:
           m.groupsClaim = r.string();
+          break;
+        case 9:
+          m.dashboardClientId = r.string();
+          break;
+        case 10:
+          m.dashboardClientSecret = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

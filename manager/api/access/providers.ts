@@ -97,7 +97,12 @@ export function providerHandlers(options: ControlOptions): ProviderHandlers {
             'the type and the issuer cannot be changed: create another provider',
           );
         const clientSecret = request.spec?.clientSecret ?? old.spec.clientSecret ?? '';
-        tx.update('provider', { ...old, spec: { ...given, name: old.spec.name, clientSecret } });
+        const dashboardClientId = request.spec?.dashboardClientId ?? old.spec.dashboardClientId;
+        const dashboardClientSecret =
+          request.spec?.dashboardClientSecret ?? old.spec.dashboardClientSecret ?? '';
+        const dashboard = dashboardClientId ? { dashboardClientId, dashboardClientSecret } : {};
+        const spec = { ...given, name: old.spec.name, clientSecret, ...dashboard };
+        tx.update('provider', { ...old, spec });
       });
       return changed;
     },
@@ -108,7 +113,7 @@ export function providerHandlers(options: ControlOptions): ProviderHandlers {
         ListProvidersResponse.create({
           providers: [...tx.list('provider')].map((one) => ({
             ...one,
-            spec: one.spec && { ...one.spec, clientSecret: undefined },
+            spec: one.spec && { ...one.spec, clientSecret: undefined, dashboardClientSecret: undefined },
           })),
           loginAddress: formatLoginAddress({
             pin: pinOf(tx),

@@ -18,7 +18,7 @@ import type { ReadTransaction, Store } from '../../store/types.ts';
 import { newSecret } from '../secrets-io.ts';
 import { issueJobToken, logIn } from './logins.ts';
 import { providerClients } from './provider-client-io.ts';
-import type { ProviderClient } from './provider-client-io.ts';
+import type { ClientOf } from './provider-client-io.ts';
 
 /** Strangers can make the leader ask the provider. A login asks about 12 times in a minute. */
 const requestsPerAddressMax = 600;
@@ -34,7 +34,7 @@ type Stored = Provider & { readonly spec: ProviderSpec };
 
 /** What the logins of one manager share. */
 export interface ProviderAccess {
-  readonly clientOf: (spec: ProviderSpec) => ProviderClient;
+  readonly clientOf: ClientOf;
   readonly limited: ReturnType<typeof requestLimit>;
 }
 
@@ -131,7 +131,7 @@ export function loginHandlers(options: LoginOptions): LoginHandlers {
     async startLogin(request, { address, signal }) {
       await store.readBarrier(signal);
       const { spec } = store.view((tx) => providerForPeople(tx, request.provider));
-      return limited(address, () => clientOf(spec).startLogin());
+      return limited(address, () => clientOf(spec).startLogin(newSecret(random)));
     },
 
     async pollLogin({ provider: name, deviceCode, deviceName }, { address, signal }) {
@@ -155,14 +155,14 @@ export function loginHandlers(options: LoginOptions): LoginHandlers {
       await store.readBarrier(signal);
       const { spec } = store.view((tx) => providerForPeople(tx, provider));
       const verifier = newSecret(random);
-      const url = await limited(address, () => clientOf(spec).loginPage(redirectUri, verifier));
+      const url = await limited(address, () => clientOf(spec, 'dashboard').loginPage(redirectUri, verifier));
       return StartBrowserLoginResponse.create({ url, verifier });
     },
 
     async finishBrowserLogin(request, { address, signal }) {
       await store.readBarrier(signal);
       const provider = store.view((tx) => providerForPeople(tx, request.provider));
-      const result = await limited(address, () => clientOf(provider.spec).redeemCode(request));
+      const result = await limited(address, () => clientOf(provider.spec, 'dashboard').redeemCode(request));
       const { value } = await store.update((tx) =>
         answer(tx, logIn(tx, current(tx, provider), result, random, clock.now())),
       );

@@ -46,7 +46,7 @@ export function loginRefresher(dependencies: LoopDependencies): LeaderLoop {
     });
   };
 
-  const refresh = async ({ id, userId, providerId, hashes }: Credential): Promise<void> => {
+  const refresh = async ({ id, userId, providerId, hashes, session }: Credential): Promise<void> => {
     const [provider, user] = store.view(
       (tx) => [tx.get('provider', providerId), tx.get('user', userId)] as const,
     );
@@ -56,7 +56,8 @@ export function loginRefresher(dependencies: LoopDependencies): LeaderLoop {
         tx.update('credential', { ...login, hashes: { ...hashes, refreshToken } }),
       );
     try {
-      const claims = await clientOf(provider.spec).refresh(hashes.refreshToken, user.subject, save);
+      const client = clientOf(provider.spec, session && 'dashboard');
+      const claims = await client.refresh(hashes.refreshToken, user.subject, save);
       await change(id, (tx, login) => {
         const [stored, groups] = [tx.get('user', userId), groupsOf(provider, claims)];
         if (stored !== undefined && JSON.stringify(stored.groups) !== JSON.stringify(groups))

@@ -8,7 +8,7 @@ import type { WriteTransaction } from '../../store/types.ts';
 import { credentialsOf, issueCredential, requireRoomForUser } from '../credentials.ts';
 import type { Confirmation } from './provider-client-io.ts';
 import type { Json } from './provider-http-io.ts';
-import { grantsOfGroups, groupsOf, rulesOfJob } from '../provider-rules.ts';
+import { grantsOfGroups, groupsOf, rulesOfJob, whyNoRole } from '../provider-rules.ts';
 import { issueSession } from '../sessions.ts';
 
 const hourMs: Ms = 3_600_000;
@@ -37,12 +37,7 @@ export function logIn(
   if (grantsOfGroups(provider, groups).length === 0)
     throw new ClusterError(
       'PERMISSION_DENIED',
-      `no rule of this cluster gives a role to your groups (${
-        groups
-          .slice(0, 10)
-          .map((one) => quoted(one))
-          .join(', ') || 'none'
-      }): ask an admin to add one with 'tsctl auth-rule create'`,
+      whyNoRole(provider, claims),
       {
         details: {
           identity: knownUser(tx, provider, claims)?.name ?? freeName(tx, provider, claims, 'new'),

@@ -6,7 +6,9 @@ import type { Clock, Ms } from '#lib';
 import { ProviderType, StartLoginResponse } from '#proto';
 import type { FinishBrowserLoginRequest, ProviderSpec } from '#proto';
 import { quoted } from '#spec/validation';
+import { groupsClaimOf } from '../provider-rules.ts';
 import { hashOf } from '../secrets-io.ts';
+import { askAsClient } from './client-request-io.ts';
 import { askProvider } from './provider-http-io.ts';
 import type { Json } from './provider-http-io.ts';
 
@@ -18,6 +20,9 @@ const clockToleranceSeconds = 60;
 const algorithms = ['RS', 'PS', 'ES'].flatMap((family) =>
   [256, 384, 512].map((bits) => family + bits),
 );
+
+/** Clients return a device code as they got it, so it carries the verifier of PKCE. */
+const withVerifier = /^pkce:([\w-]+):(.*)$/s;
 
 /** What the provider says about a person. */
 export interface Confirmation {
@@ -102,14 +107,20 @@ export class ProviderClient {
     }
   }
 
-  async startLogin(): Promise<StartLoginResponse> {
+  /** `verifier` is used only if the provider demands PKCE, as Keycloak can: it is no part of RFC 8628. */
+  async startLogin(verifier: string): Promise<StartLoginResponse> {
     const scope = await this.#scope();
-    const answer = await this.#post('device_authorization_endpoint', { scope });
-    if (text(answer['device_code']) === '') throw this.#misconfigured(answer);
+    const plain = await this.#post('device_authorization_endpoint', { scope });
+    const needsPkce = plain['error'] === 'invalid_request';
+    const pkce = { code_challenge: digestOf(verifier), code_challenge_method: 'S256' };
+    const answer = needsPkce
+      ? await this.#post('device_authorization_endpoint', { scope, ...pkce })
+      : plain;
+    if (text(answer['device_code']) === '') throw this.#refusal(answer);
     const urls = ['verification_uri_complete', 'verification_uri', 'verification_url'];
     return StartLoginResponse.create({
       provider: this.#spec.name,
-      deviceCode: text(answer['device_code']),
+      deviceCode: (needsPkce ? `pkce:${verifier}:` : '') + text(answer['device_code']),
       userCode: text(answer['user_code']),
       verificationUrl: urls.map((name) => text(answer[name])).find(Boolean) ?? '',
       intervalMs: secondsOr(answer['interval'], 5),
@@ -118,9 +129,11 @@ export class ProviderClient {
   }
 
   async pollLogin(deviceCode: string): Promise<Confirmation | 'pending' | 'slow-down'> {
+    const [, verifier, code = deviceCode] = withVerifier.exec(deviceCode) ?? [];
     const answer = await this.#post('token_endpoint', {
       grant_type: 'urn:ietf:params:oauth:grant-type:device_code',
-      device_code: deviceCode,
+      device_code: code,
+      ...(verifier !== undefined && { code_verifier: verifier }),
     });
     if (answer['error'] === 'authorization_pending') return 'pending';
     if (answer['error'] === 'slow_down') return 'slow-down';
@@ -177,7 +190,9 @@ export class ProviderClient {
   ): Promise<Json> {
     const form = { grant_type: 'refresh_token', refresh_token: refreshToken };
     const answer = await this.#post('token_endpoint', form);
-    this.#requireTokens(answer);
+    // Dex calls it an invalid request.
+    const hasEnded = /^refresh token (?:expired|is invalid)/i.test(text(answer['error_description']));
+    this.#requireTokens(hasEnded ? { error: 'invalid_grant' } : answer);
     const next = text(answer['refresh_token']);
     if (next !== '' && next !== refreshToken) await save(next);
     const idToken = text(answer['id_token']);
@@ -202,7 +217,7 @@ export class ProviderClient {
   /** Many providers tell groups and names only at the UserInfo endpoint. */
   async #withUserInfo(claims: JWTPayload, tokens: Json): Promise<Json> {
     const url = text((await this.#metadata.get())['userinfo_endpoint']);
-    if (url === '' || Object.hasOwn(claims, this.#spec.groupsClaim || 'groups')) return claims;
+    if (url === '' || groupsClaimOf(this.#spec, claims) !== undefined) return claims;
     const info = await this.#get(url, `Bearer ${text(tokens['access_token'])}`);
     if (info['sub'] !== claims.sub) throw anotherPerson();
     return { ...info, ...claims };
@@ -211,16 +226,22 @@ export class ProviderClient {
   #requireTokens(answer: Json): void {
     if (text(answer['access_token']) !== '') return;
     const error = text(answer['error']);
-    if (!['access_denied', 'expired_token', 'invalid_grant'].includes(error))
-      throw this.#misconfigured(answer);
-    const what = error === 'access_denied' ? 'was denied' : 'has expired or was revoked';
+    // The second is Entra ID's name.
+    const isDenied = ['access_denied', 'authorization_declined'].includes(error);
+    if (!isDenied && !['expired_token', 'invalid_grant'].includes(error)) throw this.#refusal(answer);
+    const what = isDenied ? 'was denied' : 'has expired or was revoked';
     throw new ClusterError(
       'UNAUTHENTICATED',
       `the login ${what} at ${this.#spec.issuer}: log in again`,
     );
   }
 
-  #misconfigured(answer: Json): ClusterError {
+  #refusal(answer: Json): ClusterError {
+    if (answer['error'] === 'slow_down')
+      return new ClusterError(
+        'LIMIT_EXCEEDED',
+        `provider ${this.#spec.name} has had too many requests from this cluster: try again later, or ask its admin to raise the rate limit`,
+      );
     const reason = [answer['error'], answer['error_description']].map(text).filter(Boolean);
     return new ClusterError(
       'FAILED_PRECONDITION',
@@ -256,23 +277,12 @@ export class ProviderClient {
   }
 
   async #post(endpoint: string, fields: Readonly<Record<string, string>>): Promise<Json> {
-    const { clientId, clientSecret = '', caPem } = this.#spec;
-    const methods = texts((await this.#metadata.get())['token_endpoint_auth_methods_supported']);
-    const isBasic =
-      methods.includes('client_secret_basic') || !methods.includes('client_secret_post');
-    const basic = btoa([clientId, clientSecret].map(encodeURIComponent).join(':'));
-    const hasSecret = clientSecret !== '';
-    const { body } = await askProvider({
+    return askAsClient(this.#spec, {
       url: await this.#endpoint(endpoint),
-      caPem,
-      form: {
-        ...fields,
-        client_id: clientId,
-        ...(hasSecret && !isBasic && { client_secret: clientSecret }),
-      },
-      authorization: hasSecret && isBasic ? `Basic ${basic}` : undefined,
+      fields,
+      methods: texts((await this.#metadata.get())['token_endpoint_auth_methods_supported']),
+      isDeviceEndpoint: endpoint === 'device_authorization_endpoint',
     });
-    return body;
   }
 }
 
@@ -290,8 +300,16 @@ function anotherPerson(): ClusterError {
   );
 }
 
-/** One client for each stored spec, so that its documents are fetched once. */
-export function providerClients(clock: Clock): (spec: ProviderSpec) => ProviderClient {
+export type ClientOf = (spec: ProviderSpec, use?: 'dashboard') => ProviderClient;
+
+/** The clients of each stored spec are kept, so that their documents are fetched once. */
+export function providerClients(clock: Clock): ClientOf {
   const clients = new WeakMap<ProviderSpec, ProviderClient>();
-  return (spec) => clients.getOrInsertComputed(spec, () => new ProviderClient(spec, clock));
+  const dashboards = new WeakMap<ProviderSpec, ProviderClient>();
+  return (spec, use) => {
+    const { dashboardClientId: clientId, dashboardClientSecret: clientSecret } = spec;
+    return use === 'dashboard' && clientId
+      ? dashboards.getOrInsertComputed(spec, () => new ProviderClient({ ...spec, clientId, clientSecret }, clock))
+      : clients.getOrInsertComputed(spec, () => new ProviderClient(spec, clock));
+  };
 }

@@ -13,12 +13,13 @@ export interface ProviderRequest {
   readonly authorization?: string | undefined;
 }
 
-/** The JSON object of an answer below status 500. UNAVAILABLE. */
+/** The JSON object of an answer below status 500; for 429 an empty one. UNAVAILABLE. */
 export async function askProvider(
   request: ProviderRequest,
 ): Promise<{ readonly status: number; readonly body: Json }> {
   try {
     const { status, text } = await send(request);
+    if (status === 429) return { status, body: {} };
     if (status >= 500 || !text.trimStart().startsWith('{'))
       throw new Error(`status ${status}${status >= 500 ? '' : ' without a JSON object'}`);
     return { status, body: parsed(text) };

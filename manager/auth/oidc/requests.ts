@@ -28,10 +28,11 @@ function checkName(what: string, name: string): void {
 /** The spec as it is stored. INVALID_ARGUMENT. */
 export function checkedProvider(given: ProviderSpec = ProviderSpec.create()): ProviderSpec {
   const { name, type, caPem, clientId, clientSecret = '', scopes, groupsClaim } = given;
+  const { dashboardClientId = '', dashboardClientSecret = '' } = given;
   checkName('provider', name);
   check(type === ProviderType.OIDC || type in publicIssuers, 'type: use oidc, github or gitlab');
   const issuer = given.issuer || (publicIssuers[type] ?? '');
-  const texts = [issuer, clientId, clientSecret, groupsClaim, ...scopes];
+  const texts = [issuer, clientId, clientSecret, groupsClaim, dashboardClientId, dashboardClientSecret, ...scopes];
   check(
     scopes.length <= listLengthMax &&
       texts.every((one) => one.length <= textLengthMax && one.isWellFormed()),
@@ -54,6 +55,10 @@ export function checkedProvider(given: ProviderSpec = ProviderSpec.create()): Pr
       texts.slice(1).join('') === '',
       'a provider for CI has no client, scopes or groups claim',
     );
+  check(
+    dashboardClientId !== '' || dashboardClientSecret === '',
+    "a secret for the dashboard needs its client's ID: add --dashboard-client-id",
+  );
   return ProviderSpec.create({
     name,
     type,
@@ -63,6 +68,7 @@ export function checkedProvider(given: ProviderSpec = ProviderSpec.create()): Pr
     clientSecret,
     scopes,
     groupsClaim,
+    ...(dashboardClientId !== '' && { dashboardClientId, dashboardClientSecret }),
   });
 }
 

@@ -118,7 +118,11 @@ test('people log in, have the roles of their groups, and lose them at the provid
   t.regex((await asPerson('ann', create('prod'))).err, /refuses this cluster with .invalid_client/);
   await writeFile(secretFile, `${clientSecret}\n`);
   await admin(`auth-provider update sso ${flags}`);
+  await admin(
+    `auth-provider update sso --dashboard-client-id web --dashboard-client-secret-file ${secretFile}`,
+  );
   await admin('auth-provider update sso --groups-claim groups');
+  t.regex(await admin('auth-provider ls --format json'), /"dashboardClientId": ?"web"/);
   await admin('auth-rule create shop --group shop-team --role deployer --stack shop');
   await admin('auth-rule create all --group staff --role viewer');
 
