@@ -40,7 +40,10 @@ export function addProviderFlags(command: Command): void {
       'scope to ask for (repeatable; default: profile, email, and groups and offline_access if offered)',
       collect,
     )
-    .option('--groups-claim <claim>', "claim with a person's groups, such as realm_access.roles (default groups)")
+    .option(
+      '--groups-claim <claim>',
+      "claim with a person's groups, such as realm_access.roles (default groups)",
+    )
     .option('--ca <file>', "root certificates to trust for the provider (default: the system's)");
 }
 

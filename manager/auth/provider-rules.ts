@@ -32,7 +32,9 @@ function claimAt(value: unknown, path: string): unknown {
   if (typeof value !== 'object' || value === null) return undefined;
   if (Object.hasOwn(value, path)) return (value as Claims)[path];
   for (const [name, inner] of Object.entries(value)) {
-    const found = path.startsWith(`${name}.`) ? claimAt(inner, path.slice(name.length + 1)) : undefined;
+    const found = path.startsWith(`${name}.`)
+      ? claimAt(inner, path.slice(name.length + 1))
+      : undefined;
     if (found !== undefined) return found;
   }
   return undefined;
@@ -46,7 +48,9 @@ export const groupsClaimOf = (spec: ProviderSpec | undefined, claims: Claims): u
 export function whyNoRole(provider: Provider, claims: Claims): string {
   const claim = provider.spec?.groupsClaim || 'groups';
   if (groupsClaimOf(provider.spec, claims) !== undefined) {
-    const groups = groupsOf(provider, claims).slice(0, 10).map((one) => quoted(one));
+    const groups = groupsOf(provider, claims)
+      .slice(0, 10)
+      .map((one) => quoted(one));
     return `no rule of this cluster gives a role to your groups (${groups.join(', ') || 'none'}): ask an admin to run 'tsctl auth-rule create'`;
   }
   // As Entra ID does above 200 groups.

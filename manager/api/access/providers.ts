@@ -113,7 +113,11 @@ export function providerHandlers(options: ControlOptions): ProviderHandlers {
         ListProvidersResponse.create({
           providers: [...tx.list('provider')].map((one) => ({
             ...one,
-            spec: one.spec && { ...one.spec, clientSecret: undefined, dashboardClientSecret: undefined },
+            spec: one.spec && {
+              ...one.spec,
+              clientSecret: undefined,
+              dashboardClientSecret: undefined,
+            },
           })),
           loginAddress: formatLoginAddress({
             pin: pinOf(tx),

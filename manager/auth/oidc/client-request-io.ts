@@ -26,7 +26,9 @@ function waysOf({ methods, isDeviceEndpoint }: ClientRequest): readonly Way[] {
   if (!methods.includes('client_secret_post')) return ['header', 'header-and-id'];
   if (!methods.includes('client_secret_basic')) return ['form'];
   // Dex ignores the header there, and complains only after the person has confirmed.
-  return isDeviceEndpoint ? ['form', 'header', 'header-and-id'] : ['header', 'header-and-id', 'form'];
+  return isDeviceEndpoint
+    ? ['form', 'header', 'header-and-id']
+    : ['header', 'header-and-id', 'form'];
 }
 
 /** The first answer that does not refuse the client, or else a refusal. A rate limit has the error `slow_down`. */

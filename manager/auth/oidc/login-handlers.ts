@@ -155,14 +155,18 @@ export function loginHandlers(options: LoginOptions): LoginHandlers {
       await store.readBarrier(signal);
       const { spec } = store.view((tx) => providerForPeople(tx, provider));
       const verifier = newSecret(random);
-      const url = await limited(address, () => clientOf(spec, 'dashboard').loginPage(redirectUri, verifier));
+      const url = await limited(address, () =>
+        clientOf(spec, 'dashboard').loginPage(redirectUri, verifier),
+      );
       return StartBrowserLoginResponse.create({ url, verifier });
     },
 
     async finishBrowserLogin(request, { address, signal }) {
       await store.readBarrier(signal);
       const provider = store.view((tx) => providerForPeople(tx, request.provider));
-      const result = await limited(address, () => clientOf(provider.spec, 'dashboard').redeemCode(request));
+      const result = await limited(address, () =>
+        clientOf(provider.spec, 'dashboard').redeemCode(request),
+      );
       const { value } = await store.update((tx) =>
         answer(tx, logIn(tx, current(tx, provider), result, random, clock.now())),
       );

@@ -46,7 +46,13 @@ export function loginRefresher(dependencies: LoopDependencies): LeaderLoop {
     });
   };
 
-  const refresh = async ({ id, userId, providerId, hashes, session }: Credential): Promise<void> => {
+  const refresh = async ({
+    id,
+    userId,
+    providerId,
+    hashes,
+    session,
+  }: Credential): Promise<void> => {
     const [provider, user] = store.view(
       (tx) => [tx.get('provider', providerId), tx.get('user', userId)] as const,
     );

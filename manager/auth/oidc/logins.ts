@@ -35,15 +35,11 @@ export function logIn(
 ): CredentialText {
   const groups = groupsOf(provider, claims);
   if (grantsOfGroups(provider, groups).length === 0)
-    throw new ClusterError(
-      'PERMISSION_DENIED',
-      whyNoRole(provider, claims),
-      {
-        details: {
-          identity: knownUser(tx, provider, claims)?.name ?? freeName(tx, provider, claims, 'new'),
-        },
+    throw new ClusterError('PERMISSION_DENIED', whyNoRole(provider, claims), {
+      details: {
+        identity: knownUser(tx, provider, claims)?.name ?? freeName(tx, provider, claims, 'new'),
       },
-    );
+    });
   const userId = saveUser(tx, provider, claims, groups, random);
   const canRefresh = refreshToken !== '' && refreshToken.length <= refreshTokenLengthMax;
   const fields = {

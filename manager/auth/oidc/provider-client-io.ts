@@ -191,7 +191,9 @@ export class ProviderClient {
     const form = { grant_type: 'refresh_token', refresh_token: refreshToken };
     const answer = await this.#post('token_endpoint', form);
     // Dex calls it an invalid request.
-    const hasEnded = /^refresh token (?:expired|is invalid)/i.test(text(answer['error_description']));
+    const hasEnded = /^refresh token (?:expired|is invalid)/i.test(
+      text(answer['error_description']),
+    );
     this.#requireTokens(hasEnded ? { error: 'invalid_grant' } : answer);
     const next = text(answer['refresh_token']);
     if (next !== '' && next !== refreshToken) await save(next);
@@ -228,7 +230,8 @@ export class ProviderClient {
     const error = text(answer['error']);
     // The second is Entra ID's name.
     const isDenied = ['access_denied', 'authorization_declined'].includes(error);
-    if (!isDenied && !['expired_token', 'invalid_grant'].includes(error)) throw this.#refusal(answer);
+    if (!isDenied && !['expired_token', 'invalid_grant'].includes(error))
+      throw this.#refusal(answer);
     const what = isDenied ? 'was denied' : 'has expired or was revoked';
     throw new ClusterError(
       'UNAUTHENTICATED',
@@ -309,7 +312,10 @@ export function providerClients(clock: Clock): ClientOf {
   return (spec, use) => {
     const { dashboardClientId: clientId, dashboardClientSecret: clientSecret } = spec;
     return use === 'dashboard' && clientId
-      ? dashboards.getOrInsertComputed(spec, () => new ProviderClient({ ...spec, clientId, clientSecret }, clock))
+      ? dashboards.getOrInsertComputed(
+          spec,
+          () => new ProviderClient({ ...spec, clientId, clientSecret }, clock),
+        )
       : clients.getOrInsertComputed(spec, () => new ProviderClient(spec, clock));
   };
 }

@@ -32,7 +32,15 @@ export function checkedProvider(given: ProviderSpec = ProviderSpec.create()): Pr
   checkName('provider', name);
   check(type === ProviderType.OIDC || type in publicIssuers, 'type: use oidc, github or gitlab');
   const issuer = given.issuer || (publicIssuers[type] ?? '');
-  const texts = [issuer, clientId, clientSecret, groupsClaim, dashboardClientId, dashboardClientSecret, ...scopes];
+  const texts = [
+    issuer,
+    clientId,
+    clientSecret,
+    groupsClaim,
+    dashboardClientId,
+    dashboardClientSecret,
+    ...scopes,
+  ];
   check(
     scopes.length <= listLengthMax &&
       texts.every((one) => one.length <= textLengthMax && one.isWellFormed()),

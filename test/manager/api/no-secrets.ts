@@ -73,7 +73,10 @@ async function filled(): Promise<TestControl> {
     tx.create('credential', Credential.create({ id: 'c1', userId: 'u1', hashes }));
     tx.create(
       'provider',
-      Provider.create({ id: 'p1', spec: ProviderSpec.create({ name, clientSecret: mark, dashboardClientSecret: mark }) }),
+      Provider.create({
+        id: 'p1',
+        spec: ProviderSpec.create({ name, clientSecret: mark, dashboardClientSecret: mark }),
+      }),
     );
     tx.create('node', aReadyNode('n1', 'host1'));
     tx.create('task', Task.create({ id: 't1', serviceId: service?.id ?? '', spec: task }));

@@ -6,10 +6,16 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
+import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
-import { providerClients } from '#manager/auth/oidc/provider-client-io';
+import { loginHandlers, providerAccess } from '#manager/auth/oidc/login-handlers';
+import { loginRefresher } from '#manager/auth/oidc/login-refresher';
+import { ProviderClient } from '#manager/auth/oidc/provider-client-io';
 import { groupsOf, whyNoRole } from '#manager/auth/provider-rules';
-import { Provider, ProviderSpec } from '#proto';
+import { Credential, CredentialHashes, DeviceCredential, Provider, ProviderSpec } from '#proto';
+import { SessionState, User } from '#proto';
+import { poll } from '#test/_support/poll';
+import { makeTestStore } from '#test/_support/test-store';
 
 type Form = Readonly<Record<string, string | undefined>>;
 type Answer = { readonly status?: number } & Readonly<Record<string, unknown>>;
@@ -43,8 +49,7 @@ async function aProvider(t: ExecutionContext, answer: (form: Form, isDevice: boo
     ...{ name: 'sso', issuer, clientId: 'tv', clientSecret: 's1' },
     ...{ dashboardClientId: 'web', dashboardClientSecret: 's2' },
   });
-  const clientOf = providerClients(systemClock());
-  return { client: clientOf(spec), dashboard: clientOf(spec, 'dashboard') };
+  return { spec, client: new ProviderClient(spec, systemClock()) };
 }
 
 test('Dex gets the secret in the form of the device request, and can end a login', async (t) => {
@@ -90,14 +95,45 @@ test('Entra ID refreshes a device login without the secret, and has its own name
   await t.throwsAsync(client.pollLogin('code'), { code: 'UNAUTHENTICATED', message: /was denied/ });
 });
 
-test('Google gives device codes to one client, and redirects for another', async (t) => {
-  const { client, dashboard } = await aProvider(t, (form, isDevice) => {
+test("as Google needs, the dashboard's logins start, finish and are refreshed with its own client", async (t) => {
+  const seen: string[] = [];
+  const { spec } = await aProvider(t, (form, isDevice) => {
     if (isDevice) return form['client_id'] === 'tv' ? code : { error: 'invalid_client' };
-    return form['basic'] === 'web:s2' ? tokens : { error: 'invalid_grant' };
+    seen.push(`${form['refresh_token'] ?? form['code']} ${form['basic']}`);
+    return { error: 'access_denied' };
   });
-  t.like(await client.startLogin('verifier'), { deviceCode: 'code' });
-  t.regex(await dashboard.loginPage('https://a.example/', 'verifier'), /client_id=web&/);
-  t.deepEqual(await dashboard.refresh('r', 'ann', save), { sub: 'ann' });
+  const { store } = makeTestStore();
+  const clock = systemClock();
+  const basics = {
+    store,
+    clock,
+    random: seededRandom(1),
+    log: silentLogger,
+    metrics: silentMetrics,
+  };
+  await store.update((tx) => {
+    tx.create('provider', Provider.create({ id: 'p', spec }));
+    tx.create('user', User.create({ id: 'u', name: 'ann' }));
+    for (const [id, session] of [['device'], ['browser', SessionState.create()]] as const) {
+      const hashes = CredentialHashes.create({ refreshToken: id });
+      const owner = { userId: 'u', providerId: 'p', issuedAtMs: clock.now() };
+      tx.create('credential', Credential.create({ id, hashes, session, ...owner }));
+    }
+  });
+  const providers = providerAccess(clock);
+  const logins = loginHandlers({ ...basics, providers, answer: () => DeviceCredential.create() });
+  const call = { address: '127.0.0.1:1', signal: new AbortController().signal } as never;
+  const request = { provider: '', redirectUri: 'https://a.example/' };
+  t.like(await logins.startLogin(request, call), { deviceCode: 'code' });
+  const { url, verifier } = await logins.startBrowserLogin(request, call);
+  t.is(new URL(url).searchParams.get('client_id'), 'web');
+  const query = `code=c&state=${new URL(url).searchParams.get('state')}`;
+  await t.throwsAsync(async () => logins.finishBrowserLogin({ ...request, verifier, query }, call));
+  const refresher = loginRefresher(basics);
+  await refresher.start();
+  t.teardown(() => refresher.stop());
+  await poll('both refreshes', () => seen.length === 3);
+  t.deepEqual(seen.toSorted(), ['browser web:s2', 'c web:s2', 'device tv:s1']);
 });
 
 test('Keycloak may demand PKCE for a device code', async (t) => {

@@ -118,7 +118,9 @@ test('Retry-After of a day on an unfinished order delays it by minutes, and does
     const world = await CertificateWorld.with([app]);
     const headers = { 'replay-nonce': 'nonce', 'retry-after': '86400' };
     world.intercept = (path) =>
-      path.startsWith('/order/') ? { status: 200, headers, text: '{"status":"pending"}' } : undefined;
+      path.startsWith('/order/')
+        ? { status: 200, headers, text: '{"status":"pending"}' }
+        : undefined;
     await world.clock.advance(5_000);
     t.regex(world.status(app).lastError, /still working/);
     world.intercept = () => undefined;
@@ -132,7 +134,9 @@ test("a link at the end of an authority's long message stays whole", async (t) =
   const world = await CertificateWorld.with([app]);
   const link = `https://authority.example/unpause?jwt=${'x'.repeat(600)}`;
   world.intercept = (path) =>
-    path === '/new-order' ? problem(429, 'rateLimited', `${app} is paused: see ${link}`) : undefined;
+    path === '/new-order'
+      ? problem(429, 'rateLimited', `${app} is paused: see ${link}`)
+      : undefined;
   await world.clock.advance(5_000);
   t.true(world.status(app).lastError.includes(link));
 });
