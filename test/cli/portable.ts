@@ -89,8 +89,8 @@ test('the methods for older Node.js versions behave like the built-in ones', (t)
 });
 
 test("Helm's repositories are looked for where Helm keeps them on each system", (t) => {
-  const env = { HOME: '/home/al', APPDATA: 'C:\\Roaming' };
+  const env = { HOME: '/Users/al', APPDATA: 'C:\\Roaming' };
   t.is(helmRepositoriesFile('win32', env), 'C:\\Roaming\\helm\\repositories.yaml');
-  t.is(helmRepositoriesFile('darwin', env), '/home/al/Library/Preferences/helm/repositories.yaml');
-  t.is(helmRepositoriesFile('linux', env), '/home/al/.config/helm/repositories.yaml');
+  t.is(helmRepositoriesFile('darwin', env), '/Users/al/Library/Preferences/helm/repositories.yaml');
+  t.is(helmRepositoriesFile('linux', env), '/Users/al/.config/helm/repositories.yaml');
 });
