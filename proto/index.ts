@@ -87,3 +87,11 @@ export { coarseUsage, fineUsage, noSample } from './usage-steps.ts';
 export type { UsageResolution } from './usage-steps.ts';
 export { backupName, backupOwner, parseBackupName } from './backup-names.ts';
 export { isNodeAway, isNodeNotReady, nodeDisconnected, nodeNotReady } from './node-errors.ts';
+export {
+  indexLabels,
+  kindLabel,
+  labelsOfSlot,
+  matchesLabels,
+  nameLabel,
+  namespaceLabel,
+} from './pod-labels.ts';

@@ -72,6 +72,9 @@ export const limits = {
   dnsOptionsMax: 32,
   hostsMax: 256,
   allowFromMax: 64,
+  policiesMax: 64,
+  /** Pairs of a peer and a port in all network policies of a service; each is a rule that packets pass. */
+  policyRulesMax: 1_024,
   dnsNamesMax: 32,
   mappedPortsMax: 128,
   /** Per service. */

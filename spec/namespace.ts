@@ -3,10 +3,8 @@
 /** The network that the stacks of a namespace share. It belongs to the stack with the namespace's name. */
 export const namespaceNetwork = (namespace: string): string => `${namespace}_namespace`;
 
-export const namespaceLabel = 'io.kubernetes.namespace';
-export const nameLabel = 'io.kubernetes.name';
-/** On services: the kind of workload. */
-export const kindLabel = 'io.kubernetes.kind';
+export { kindLabel, nameLabel, namespaceLabel } from '#proto';
+
 /** On Jobs and Pods: a digest of the manifest's `spec`, which the data of its Secrets and ConfigMaps does not change. */
 export const manifestLabel = 'tessera.io/manifest-digest';
 /** On secrets and configs, each of which holds one key of a Secret or ConfigMap. */
@@ -16,26 +14,6 @@ export const typeLabel = 'io.kubernetes.type';
 
 /** On the secret that holds the objects which `tsctl apply -f` has put into a stack. */
 export const appliedLabel = 'tessera.io/applied-manifests';
-
-/** The labels that differ between the pods of a StatefulSet or an indexed Job. */
-export const indexLabels = {
-  podName: 'statefulset.kubernetes.io/pod-name',
-  podIndex: 'apps.kubernetes.io/pod-index',
-  jobIndex: 'batch.kubernetes.io/job-completion-index',
-} as const;
-
-type Labels = Readonly<Record<string, string>>;
-
-/** The labels of the pod in a slot, given those of its service. */
-export function labelsOfSlot(labels: Labels, slot: number): Labels {
-  const index = String(slot - 1);
-  const { podName, podIndex, jobIndex } = indexLabels;
-  if (slot === 0) return labels;
-  if (labels[kindLabel] === 'StatefulSet')
-    return { ...labels, [podName]: `${labels[nameLabel]}-${index}`, [podIndex]: index };
-  const isJob = labels[kindLabel] === 'Job' || labels[kindLabel] === 'CronJob';
-  return isJob ? { ...labels, [jobIndex]: index } : labels;
-}
 
 /** On jobs that are hooks of a chart: their events. */
 export const hookLabel = 'helm.sh/hook';

@@ -50,6 +50,7 @@ export function networkSections(
       ['Port map', portMap.map(mappedPortText).join(' ')],
       ['Session affinity', seconds === 0 ? '' : shortDuration(seconds * 1000)],
       ['Allow from', (spec?.allowFrom ?? []).map(nameOf).join(', ')],
+      ['Network policies', (spec?.networkPolicies ?? []).map(({ name }) => name).join(', ')],
       ['Error', endpoint?.error ?? ''],
     ]),
     ...section('Ports', portLines(spec?.endpoint?.ports ?? [], endpoint?.ports ?? [])),

@@ -3,10 +3,10 @@ import { ClusterError, mapBounded } from '#lib';
 import { ControlService, StackSecret } from '#proto';
 import type { SecretSpec } from '#proto';
 import type { ReleaseState } from '#spec/chart/kubernetes-release';
-import { appliedLabel, namespaceLabel } from '#spec/namespace';
+import { appliedLabel, namespaceLabel, namespaceNetwork } from '#spec/namespace';
 import { stackLabel } from '#spec/stack-label';
 import type { Connection } from '../connection.ts';
-import { listFiles, listServices, listVolumes } from '../lists.ts';
+import { listFiles, listNetworks, listServices, listVolumes } from '../lists.ts';
 import { unlessMissing } from './deployed-stack.ts';
 
 /** Older managers would store network policies without enforcing them. */
@@ -47,12 +47,13 @@ export async function readNamespace(
     !(appliedLabel in labels) &&
     (labels[stackLabel] === stack ||
       (labels[namespaceLabel] ?? labels[stackLabel] ?? namespace) === namespace);
-  const [own, secrets, configs, volumes, { services }] = await Promise.all([
+  const [own, secrets, configs, volumes, { services }, networks] = await Promise.all([
     readSecrets(connection, place),
     listFiles(connection, 'secret'),
     listFiles(connection, 'config'),
     listVolumes(connection),
     listServices(connection),
+    listNetworks(connection),
   ]);
   const read: StackSecret[] = [];
   const ownConfigs = configs.filter(({ spec }) => spec?.labels[stackLabel] === stack);
@@ -65,6 +66,9 @@ export async function readNamespace(
     configs: read,
     existing: {
       services: services.filter((one) => !one.isRemoving && one.spec?.labels[stackLabel] === stack),
+      namespaces: networks.flatMap(({ spec }) =>
+        spec?.name === namespaceNetwork(spec?.namespace ?? '') ? spec.namespace : [],
+      ),
       secrets: secrets.flatMap(({ spec }) => spec ?? []).filter(isOffered),
       configs: configs.flatMap(({ spec }) => spec ?? []).filter(isOffered),
       volumes: volumes

@@ -25,6 +25,8 @@ export interface Existing {
   readonly volumes: readonly Labelled[];
   /** The stack's own, as they run now. A field that a manifest omits keeps its value. */
   readonly services?: readonly Service[];
+  /** Those whose networks the user can see. */
+  readonly namespaces?: readonly string[];
 }
 
 export interface Context {

@@ -11,8 +11,9 @@ import { checkHook, eventsOf, hookOf, isHook, isInstalledOnce, isKept, isTest } 
 import type { Hook } from './hooks.ts';
 import { namespaceOf, selectObjects, supportTables } from './kinds.ts';
 import { convertIngresses } from './network/ingress.ts';
+import { joinNamespaces } from './network/namespaces.ts';
 import { convertPolicies } from './network/policies.ts';
-import { noteOtherNamespace, reachOf, serviceWith } from './network/reach.ts';
+import { reachOf, serviceWith } from './network/reach.ts';
 import { convertServices } from './network/services.ts';
 import { jsonOf } from './read/documents.ts';
 import type { Manifest } from './read/documents.ts';
@@ -153,7 +154,6 @@ function convertObjects(context: Context, options: ManifestOptions, report: Repo
   for (const workload of workloads)
     context.attempt(workload.object, () => {
       checkRoles(workload, context, options);
-      noteOtherNamespace(workload, context.namespace);
       if (isHook(workload.object)) checkHook(workload.object, workload.service);
     });
   const reaches = workloads.map(reachOf);
@@ -164,6 +164,7 @@ function convertObjects(context: Context, options: ManifestOptions, report: Repo
     ? convertIngresses(network, convertServices(network), secrets)
     : [];
   if (isComplete) convertPolicies(network);
+  joinNamespaces(network, { secrets, configs });
   const services = reaches.map((reach) => ({
     object: reach.workload.object,
     made: serviceWith(reach, context.namespace),

@@ -1,31 +1,35 @@
-/** Label selectors, which are resolved against the labels of pods during the conversion. */
+/** Label selectors. */
+import { Expression, SelectorOperator, matchesLabels } from '#proto';
 import type { Field } from './read/field.ts';
 
-type Labels = Readonly<Record<string, string>>;
-export type Selector = (labels: Labels) => boolean;
+const operators = {
+  In: SelectorOperator.IN,
+  NotIn: SelectorOperator.NOT_IN,
+  Exists: SelectorOperator.EXISTS,
+  DoesNotExist: SelectorOperator.DOES_NOT_EXIST,
+};
 
-/** A plain map of labels, as Services have. */
-export function labelsSelector(field: Field): Selector {
-  const wanted = Object.entries(field.pairs());
-  return (labels) => wanted.every(([key, value]) => labels[key] === value);
-}
-
-function expressionOf(field: Field): Selector {
+function expressionOf(field: Field): Expression {
   const key = field.get('key').required();
   const values = field.get('values').texts();
   field.get('operator').required();
-  const operator = field.get('operator').choice(['In', 'NotIn', 'Exists', 'DoesNotExist']);
-  const isListed = operator === 'In' || operator === 'NotIn';
-  const isWanted = operator === 'In' || operator === 'Exists';
-  return (labels) =>
-    (Object.hasOwn(labels, key) && (!isListed || values.includes(labels[key] ?? ''))) === isWanted;
+  const operator = field.get('operator').choice(['In', 'NotIn', 'Exists', 'DoesNotExist']) ?? 'In';
+  return Expression.create({ key, operator: operators[operator], values });
 }
 
-/** `matchLabels` and `matchExpressions`. An empty one matches everything. */
-export function selectorOf(field: Field): Selector {
-  const parts = [
-    labelsSelector(field.get('matchLabels')),
-    ...field.get('matchExpressions').items().map(expressionOf),
-  ];
-  return (labels) => parts.every((matches) => matches(labels));
+export const equalsAll = (labels: Readonly<Record<string, string>>): readonly Expression[] =>
+  Object.keys(labels)
+    .toSorted()
+    .map((key) => Expression.create({ key, values: [labels[key] ?? ''] }));
+
+/** `matchLabels` and `matchExpressions`. */
+export const expressionsOf = (field: Field): readonly Expression[] => [
+  ...equalsAll(field.get('matchLabels').pairs()),
+  ...field.get('matchExpressions').items().map(expressionOf),
+];
+
+/** An empty one matches everything. */
+export function selectorOf(field: Field): (labels: Readonly<Record<string, string>>) => boolean {
+  const expressions = expressionsOf(field);
+  return (labels) => matchesLabels(labels, expressions);
 }

@@ -437,7 +437,7 @@ test('long: delete removes the named objects for good, keeps volumes, and refuse
   t.regex(await lab.tsctl(['volume', 'ls']), /gone_data/);
 });
 
-test('the managers accept the routes of an Ingress and the isolation of a policy', async (t) => {
+test('the managers accept the routes of an Ingress and a network policy', async (t) => {
   const nginx = 'nginx.ingress.kubernetes.io';
   const annotations = {
     [`${nginx}/auth-type`]: 'basic',
@@ -458,8 +458,7 @@ test('the managers accept the routes of an Ingress and the isolation of a policy
   const apply = ['apply', '-d', '-n', 'doors', '-f', filesOf(t, { 'a.yaml': text })('a.yaml')];
   await lab.tsctl(apply);
   const shown = await lab.tsctl(['service', 'inspect', '--pretty', 'doors_app']);
-  t.regex(shown, /doors_namespace.*isolated/);
-  t.regex(shown, /Allow from: +doors_sso/);
+  t.regex(shown, /Network policies: +app/);
   t.regex(shown, /basic-auth=doors_users\.auth, forward-auth=http:\/\/doors_sso:8080\/verify/);
 });
 

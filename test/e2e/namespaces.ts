@@ -4,7 +4,7 @@ import { ociArchive } from '../../scripts/image-archive.ts';
 import { debianImage } from '#test/_support/debian-image';
 import { registerLabCleanup, Lab } from '#test/_support/lab';
 import type { RuntimeTask } from '#test/_support/lab';
-import { object, service, workload, yamlOf } from '#test/_support/manifests';
+import { service, workload, yamlOf } from '#test/_support/manifests';
 import { poll } from '#test/_support/poll';
 
 let lab: Lab;
@@ -135,25 +135,25 @@ test.serial("nginx finds the name server and the services by Kubernetes' names",
   t.is(await get(guest, 'proxy/late'), 'other');
 });
 
-test.serial('a NetworkPolicy admits only its sources, until it is removed', async (t) => {
-  const command = ['sh', '-c', 'echo up > /tmp/index.html; exec httpd -f -p 8080 -h /tmp'];
+test.serial('a Service for one pod leads its own port to that pod alone', async (t) => {
   const ports = [{ name: 'http', containerPort: 8080 }];
-  const containers = [{ name: 'main', image: 'busybox:latest', command, ports }];
-  const pod = { containers, terminationGracePeriodSeconds: 1 };
-  const open = ['db', 'app', 'stranger'].flatMap((name) => [
-    workload(name, { pod }),
-    service(name),
-  ]);
-  const selector = (app: string) => ({ podSelector: { matchLabels: { app } } });
-  const spec = { ...selector('db'), ingress: [{ from: [selector('app')] }] };
-  const apply = (objects: readonly object[]) =>
-    lab.tsctl(['apply', '--prune', '-n', 'shop', '-f', '-'], { input: yamlOf(objects) });
-  await apply([...open, object('NetworkPolicy', 'db', { spec })]);
-  const [app] = (await lab.awaitRunning('shop_app', 1)) as [RuntimeTask];
-  const [stranger] = (await lab.awaitRunning('shop_stranger', 1)) as [RuntimeTask];
-  await answers(app, 'db', /^up$/);
-  await answers(stranger, 'app', /^up$/);
-  t.regex(await get(stranger, 'db'), /No route to host/);
-  await apply(open);
-  await answers(stranger, 'db', /^up$/);
+  const containers = [
+    { name: 'main', image: 'busybox:latest', command: ['sh', '-c', server], ports },
+  ];
+  const set = workload('db', { kind: 'StatefulSet', spec: { replicas: 2 }, pod: { containers } });
+  const apply = (pod: string) => {
+    const primary = service('primary', { selector: { 'statefulset.kubernetes.io/pod-name': pod } });
+    const input = yamlOf([set, primary, service('db', { ports: [{ port: 80, targetPort: 1 }] })]);
+    return lab.tsctl(['apply', '-n', 'shop', '-f', '-'], { input });
+  };
+  for (const pod of ['db-0', 'db-1']) {
+    await apply(pod);
+    for (const task of await lab.awaitRunning('shop_db', 2)) {
+      await answers(task, 'primary', new RegExp(`^${pod}$`));
+      const often =
+        'for _ in $(seq 8); do wget -qO- $PRIMARY_SERVICE_HOST:$PRIMARY_SERVICE_PORT; done';
+      t.is(await inside(task, `${often} | uniq`), pod);
+      t.regex(await get(task, 'db'), /refused/);
+    }
+  }
 });

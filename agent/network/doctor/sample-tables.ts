@@ -2,6 +2,7 @@
 import { fullTable } from '../bridge/rules.ts';
 import { parseSubnet } from '../bridge/subnet.ts';
 import { tableText as fastPathTable } from '../fast-path/rules.ts';
+import { basePolicyParts } from '../load-balancer/policy-parts.ts';
 import {
   affinityParts,
   choicePart,
@@ -32,7 +33,11 @@ export function sampleTables(): string {
     overlayTable(),
     `table inet ${loadBalancerTable} {`,
     skeleton,
-    ...parts.flatMap(({ kind, name, lines }) => [`${kind} ${name} {`, ...lines, '}']),
+    ...[...parts, ...basePolicyParts].flatMap(({ kind, name, lines }) => [
+      `${kind} ${name} {`,
+      ...lines,
+      '}',
+    ]),
     '}\n',
   ].join('\n');
 }

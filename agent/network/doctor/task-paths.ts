@@ -2,6 +2,7 @@
 import { EndpointMode, PacketPath, PacketPathKind, Protocol } from '#proto';
 import type { Network } from '#proto';
 import { hostKey } from '../view/view.ts';
+import { isRestricted } from '../view/targets.ts';
 import type { NetworkView } from '../view/view.ts';
 import { isOverlay } from '../overlay/index.ts';
 import type { NetworkAttachment } from '../../runtime/network-port.ts';
@@ -122,7 +123,7 @@ function within(
 ): readonly TaskPath[] {
   const isIsolated =
     network.spec?.isIsolated === true ||
-    view.services.values().some((one) => one.isIsolated && one.networkId === network.id);
+    view.services.values().some((one) => isRestricted(one) && one.networkId === network.id);
   if (network.isIngress || isIsolated) return [];
   const found = sources.flatMap(({ namespacePath, links }) =>
     links

@@ -42,3 +42,10 @@ export const zoneOf = (mark: number): number => mark % 0x1_00_00;
 
 /** MAC address of a node's bridge on a network, derived from the node's address there. */
 export const bridgeMac = (address: string): string => macOf(address);
+
+/** The IPv6 address that the kernel derives from the MAC of the task with this IPv4 address, also on networks without IPv6. */
+export function linkLocalOf(address: string): readonly BareAddress[] {
+  if (bareAddress(address)?.family !== 4) return [];
+  const [a, b, c, d] = macOf(address).split(':').slice(2);
+  return bareAddresses('', `fe80::42:${a}ff:fe${b}:${c}${d}`);
+}

@@ -13,6 +13,7 @@ import type { Claim, Frontend } from './frontends.ts';
 import { HostPorts } from './host-ports.ts';
 import { IngressGuard } from './ingress-guard.ts';
 import { Isolation } from './isolation.ts';
+import { Policies } from './policies.ts';
 import { frontendKeys, portName, protocolNumber } from './published-port.ts';
 import type { Family } from './structure.ts';
 import { families } from './structure.ts';
@@ -36,6 +37,7 @@ export class LoadBalancerRules {
   readonly #hostPorts = new HostPorts(this.contents, (key) => this.#noteNewUdpPort(key));
   readonly #isolation: Isolation;
   readonly #ingressGuard: IngressGuard;
+  readonly #policies: Policies;
   /** By service key, family and slot; slot 0 has all tasks. */
   readonly #pools = new Map<string, BackendPool>();
   readonly #services = new Map<string, KnownService>();
@@ -47,6 +49,7 @@ export class LoadBalancerRules {
   constructor(nodeId: string) {
     this.#nodeId = nodeId;
     this.#isolation = new Isolation(this.contents, nodeId);
+    this.#policies = new Policies(this.contents, nodeId);
     this.#ingressGuard = new IngressGuard(this.contents, nodeId);
   }
 
@@ -55,6 +58,7 @@ export class LoadBalancerRules {
     for (const change of changes.hosts) this.#host(change);
     for (const change of changes.services) this.#service(change);
     for (const change of changes.endpoints) this.#endpoint(change);
+    this.#policies.apply(changes);
   }
 
   /** Ports that a task publishes on this node only, forwarded to its first address of each family; empty = none. */

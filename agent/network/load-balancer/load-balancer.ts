@@ -182,7 +182,10 @@ export class LoadBalancer implements NetworkConsumer {
     const isInTime = (write: Promise<void>) => Promise.race([over.promise, write.then(() => true)]);
     let isWritten = true;
     // A task's assignment may arrive before its address does.
-    while (isWritten && !addresses.every((one) => this.#isGuarded(one)))
+    while (
+      isWritten &&
+      !(addresses.every((one) => this.#isGuarded(one)) && this.#hasPolicies(addresses))
+    )
       isWritten = await isInTime(this.#flush());
     isWritten &&= await isInTime(this.#written);
     timer.cancel();
@@ -194,6 +197,22 @@ export class LoadBalancer implements NetworkConsumer {
       'UNAVAILABLE',
       `the network rules are not loaded on this node: ${reason}`,
     );
+  }
+
+  /** A task with a network policy needs rules for all of its addresses, also for that on the ingress network. */
+  #hasPolicies(addresses: readonly NetworkAddress[]): boolean {
+    const view = this.#view;
+    const isInNamespace = addresses.some(
+      (one) => view?.networks.get(one.networkId)?.spec?.namespace,
+    );
+    if (view === undefined || !isInNamespace) return true;
+    const services = addresses.map(({ networkId, address }) => {
+      const own = view.endpoints
+        .values()
+        .find((one) => one.networkId === networkId && one.address === address);
+      return own && view.services.get(serviceKey(networkId, own.serviceId));
+    });
+    return !services.includes(undefined) || services.every((one) => !one?.networkPolicies.length);
   }
 
   /** False for an address that has no rules yet, if its network or its service is isolated, or may turn out to be. */

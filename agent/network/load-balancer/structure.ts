@@ -19,8 +19,8 @@ export type Family = (typeof families)[number];
 export const frontendKinds = ['vip', 'port', 'address_port'] as const;
 export type FrontendKind = (typeof frontendKinds)[number];
 
-const ip = (family: Family): string => (family === 4 ? 'ip' : 'ip6');
-const addressType = (family: Family): string => `ipv${family}_addr`;
+export const ip = (family: Family): string => (family === 4 ? 'ip' : 'ip6');
+export const addressType = (family: Family): string => `ipv${family}_addr`;
 const port = 'meta l4proto . th dport';
 
 /** The packet fields that select the service. */
@@ -362,6 +362,10 @@ export function guardParts(
   return [set, chain];
 }
 
+/** Accepts the connections of the proxies. Needs the sets of `routedParts`. */
+export const routedAccept = (family: Family): string =>
+  `${ip(family)} saddr @nodes${family} ${ip(family)} daddr . ${port} @routed${family} accept`;
+
 /**
  * Opens the ports in `routed` to the addresses in `nodes` only: a task that connected to them directly would bypass the
  * route's authentication. Returns the sets, then the chain.
@@ -374,10 +378,7 @@ export function routedParts(family: Family): readonly Part[] {
     lines: [`type ${type}`],
     isKept: false,
   });
-  const lines = [
-    `${ip(family)} saddr @nodes${family} ${ip(family)} daddr . ${port} @routed${family} accept`,
-    'goto published_only',
-  ];
+  const lines = [routedAccept(family), 'goto published_only'];
   return [
     set('nodes', address),
     set('routed', `${address} . inet_proto . inet_service`),

@@ -1,5 +1,5 @@
 import { Protocol } from '#proto';
-import type { PortConfig, Task } from '#proto';
+import type { NetworkService, PortConfig, Task } from '#proto';
 import { endpointKey, serviceKey } from './view.ts';
 import type { NetworkView } from './view.ts';
 
@@ -36,13 +36,17 @@ export function isRouted(view: NetworkView, task: Task): boolean {
   );
 }
 
+/** Whether the service limits its connections, whatever its network does. */
+export const isRestricted = (service: NetworkService | undefined): boolean =>
+  service !== undefined && (service.isIsolated || service.networkPolicies.length > 0);
+
 /** Why the task must not run on a host that cannot enforce isolation because of `problem`; empty = it may. */
 export function isolationError(view: NetworkView, task: Task, problem: string): string {
   if (problem === '') return '';
   const [isolated] = task.networks.flatMap(({ networkId }) => {
     const spec = view.networks.get(networkId)?.spec;
     const own = view.services.get(serviceKey(networkId, task.serviceId));
-    return spec !== undefined && (spec.isIsolated || own?.isIsolated === true) ? [spec] : [];
+    return spec !== undefined && (spec.isIsolated || isRestricted(own)) ? [spec] : [];
   });
   return isolated === undefined
     ? ''

@@ -1,213 +1,232 @@
-/**
- * NetworkPolicies. A service can limit who connects to it, but not on which port: where the sources differ by port, the
- * narrower choice is made.
- */
-import { Protocol } from '#proto';
+/** NetworkPolicies. Which workloads a policy applies to is decided now; the nodes match its peers while the pods run. */
+import { cidrAt, cidrContains, formatCidr, parseCidr, parseIpAddress } from '#lib';
+import type { Cidr } from '#lib';
+import { Expression, NetworkPolicy, PolicyPeer, PolicyPort, PolicyRule, PolicyRules } from '#proto';
+import { Protocol, SelectorOperator, indexLabels, matchesLabels } from '#proto';
 import { portMax } from '../../limits.ts';
-import type { KubernetesObject } from '../context.ts';
-import { isHook } from '../hooks.ts';
+import { kindLabel, nameLabel, namespaceLabel } from '../../namespace.ts';
+import type { KubernetesObject, Workload } from '../context.ts';
 import type { Field } from '../read/field.ts';
-import { selectorOf } from '../selector.ts';
-import type { Selector } from '../selector.ts';
-import { isOnHost } from './reach.ts';
+import { equalsAll, expressionsOf } from '../selector.ts';
+import { isIndexed, isOnHost } from './reach.ts';
 import type { NetworkContext, Reach } from './reach.ts';
 
-interface PortRange {
-  readonly protocol: string;
-  /** Undefined = all. */
-  readonly port: number | string | undefined;
-  readonly end: number | undefined;
+const namespaceName = 'kubernetes.io/metadata.name';
+
+interface Port {
+  readonly field: Field;
+  /** Undefined = it has a number, or stands for all ports. */
+  readonly name: string | undefined;
+  readonly port: PolicyPort;
 }
 
 interface Rule {
-  readonly field: Field;
-  /** Undefined = all. */
-  readonly ports: readonly PortRange[] | undefined;
-  /** `world`: every client. `namespace`: all that can reach the namespace's network. */
-  readonly openTo: 'world' | 'namespace' | undefined;
-  readonly sources: readonly Selector[];
+  /** None = all. */
+  readonly peers: readonly PolicyPeer[];
+  readonly ports: readonly Port[];
 }
 
-interface Policy {
-  readonly object: KubernetesObject;
-  readonly selects: Selector;
-  readonly rules: readonly Rule[];
+/** Kubernetes accepts a range whose address is not its first. */
+function cidrOf(field: Field): Cidr {
+  const [, text = '', length = ''] = /^(.*)\/(\d{1,3})$/.exec(field.required()) ?? [];
+  const address = parseIpAddress(text);
+  const isValid = address !== undefined && Number(length) <= (address.family === 4 ? 32 : 128);
+  if (!isValid) throw field.problem('expected a range of addresses, such as 10.0.0.0/8');
+  return cidrAt(address, Number(length));
 }
 
-const isAnywhere = (peer: Field): boolean =>
-  peer.get('ipBlock', 'cidr').text() === '0.0.0.0/0' && peer.get('ipBlock', 'except').isEmpty;
-
-const isEverything = (selector: Field): boolean =>
-  selector.get('matchLabels').isEmpty && selector.get('matchExpressions').isEmpty;
-
-function ruleOf(field: Field, { namespace, find }: NetworkContext): Rule {
-  const peers = field.get('from').items();
-  const labels = {
-    ...find('Namespace', namespace)?.labels,
-    'kubernetes.io/metadata.name': namespace,
-  };
-  const inNamespace = peers.filter((peer) => {
-    const isOwn = selectorOf(peer.get('namespaceSelector'))(labels);
-    selectorOf(peer.get('podSelector'));
-    peer.get('ipBlock').ignore();
-    return isOwn && !peer.get('ipBlock').isSet;
-  });
-  const ports = field
-    .get('ports')
+function blockOf(block: Field): PolicyPeer {
+  const cidr = cidrOf(block.get('cidr'));
+  const except = block
+    .get('except')
     .items()
-    .map((port) => ({
-      protocol: port.get('protocol').text() ?? 'TCP',
-      port: port.get('port').integerOrText(),
-      end: port.get('endPort').integer(1, portMax),
-    }));
-  const isWorld = field.get('from').isEmpty || peers.some(isAnywhere);
-  const isNamespace = inNamespace.some((peer) => isEverything(peer.get('podSelector')));
-  return {
-    field,
-    ports: ports.length === 0 ? undefined : ports,
-    openTo: isWorld ? 'world' : isNamespace ? 'namespace' : undefined,
-    sources: inNamespace.map((peer) => selectorOf(peer.get('podSelector'))),
-  };
+    .map((field) => {
+      const { family, base, length } = cidrOf(field);
+      if (length > cidr.length && cidrContains(cidr, { family, value: base }))
+        return formatCidr({ family, base, length });
+      throw field.problem(`must be a part of ${formatCidr(cidr)}`);
+    });
+  return PolicyPeer.create({ cidr: formatCidr(cidr), except });
 }
 
-/** Undefined if it is not about incoming connections. */
-function policyOf(object: KubernetesObject, context: NetworkContext): Policy | undefined {
-  const spec = object.root.get('spec');
-  const selects = selectorOf(spec.get('podSelector'));
-  const types = spec
+/** Only the manifests' own namespace can have other labels than its name. */
+function peersOf(field: Field, { namespace, find }: NetworkContext): readonly PolicyPeer[] {
+  const [block, pods, namespaces] = [
+    field.get('ipBlock'),
+    field.get('podSelector'),
+    field.get('namespaceSelector'),
+  ];
+  if (block.isSet && (pods.isSet || namespaces.isSet))
+    throw block.problem('cannot be combined with a selector: make it an entry of its own');
+  if (block.isSet) return [blockOf(block)];
+  if (!pods.isSet && !namespaces.isSet)
+    throw field.problem('needs a podSelector, a namespaceSelector or an ipBlock');
+  const within = (places: readonly Expression[]): readonly PolicyPeer[] => [
+    PolicyPeer.create({ labels: [...places, ...expressionsOf(pods)] }),
+  ];
+  const own = within(equalsAll({ [namespaceLabel]: namespace }));
+  if (!namespaces.isSet) return own;
+  const wanted = expressionsOf(namespaces);
+  const unknown = wanted.find(({ key }) => key !== namespaceName);
+  if (unknown === undefined) return within(wanted.map((one) => ({ ...one, key: namespaceLabel })));
+  namespaces.note(
+    `matches no other namespace, as those have no label ${unknown.key}: use ${namespaceName}`,
+  );
+  const labels = { ...find('Namespace', namespace)?.labels, [namespaceName]: namespace };
+  return matchesLabels(labels, wanted) ? own : [];
+}
+
+function portOf(field: Field): Port {
+  const protocol = Protocol[field.get('protocol').choice(['TCP', 'UDP', 'SCTP']) ?? 'TCP'];
+  const given = field.get('port').integerOrText();
+  const name = typeof given === 'string' ? given : undefined;
+  const port = name === undefined ? (field.get('port').integer(1, portMax) ?? 0) : 0;
+  const endPort = field.get('endPort').integer(port, portMax) ?? 0;
+  if (endPort > 0 && port === 0) throw field.get('endPort').problem('needs a port with a number');
+  return { field, name, port: PolicyPort.create({ protocol, port, endPort }) };
+}
+
+/** Without the rules whose peers can match nothing. */
+const rulesOf = (list: Field, key: 'from' | 'to', context: NetworkContext): readonly Rule[] =>
+  list.items().flatMap((field) => {
+    const peers = field
+      .get(key)
+      .items()
+      .flatMap((one) => peersOf(one, context));
+    const ports = field.get('ports').items().map(portOf);
+    return peers.length === 0 && !field.get(key).isEmpty ? [] : [{ peers, ports }];
+  });
+
+/** The numbers of a port on these pods. */
+const portsOn = ({ ports }: Workload, { name, port }: Port): readonly PolicyPort[] =>
+  name === undefined
+    ? [port]
+    : ports
+        .filter((one) => one.name === name && one.protocol === port.protocol)
+        .map((one) => ({ ...port, port: one.port }));
+
+function ingressRule({ peers, ports }: Rule, workload: Workload): readonly PolicyRule[] {
+  const numbers = ports.flatMap((port) => portsOn(workload, port));
+  return numbers.length === 0 && ports.length > 0
+    ? []
+    : [PolicyRule.create({ peers, ports: numbers })];
+}
+
+/** A named port is that of the receiving pod, so it becomes a rule for each workload that has it. */
+function egressRule({ peers, ports }: Rule, context: NetworkContext): readonly PolicyRule[] {
+  const numbers = ports.flatMap(({ name, port }) => (name === undefined ? port : []));
+  const named = ports.filter(({ name }) => name !== undefined);
+  for (const { field } of named)
+    field
+      .get('port')
+      .note('a name opens the port only of the workloads of this stack: use its number');
+  const selectors =
+    peers.length === 0 ? [PolicyPeer.create()] : peers.filter(({ cidr }) => cidr === '');
+  const byName = context.reaches.flatMap(({ workload }) => {
+    const { object, service } = workload;
+    const own = equalsAll({
+      [namespaceLabel]: context.namespace,
+      [kindLabel]: object.kind,
+      [nameLabel]: object.name,
+    });
+    const narrowed = selectors
+      .filter(({ labels }) =>
+        matchesLabels(
+          service.labels,
+          labels.filter((one) => !isOfIndex(one)),
+        ),
+      )
+      .map(({ labels }) => PolicyPeer.create({ labels: [...own, ...labels.filter(isOfIndex)] }));
+    const found = named.flatMap((port) => portsOn(workload, port));
+    return found.length === 0 || narrowed.length === 0
+      ? []
+      : PolicyRule.create({ peers: narrowed, ports: found });
+  });
+  const hasNumbers = numbers.length > 0 || ports.length === 0;
+  return [...(hasNumbers ? [PolicyRule.create({ peers, ports: numbers })] : []), ...byName];
+}
+
+const isOfIndex = ({ key }: Expression): boolean =>
+  Object.values<string>(indexLabels).includes(key);
+
+/** What is left of the selector for each single pod; undefined if it matches no pod of the workload. */
+function restOf(
+  selector: readonly Expression[],
+  workload: Workload,
+): readonly Expression[] | undefined {
+  const rest = isIndexed(workload) ? selector.filter(isOfIndex) : [];
+  const shared = selector.filter((one) => !rest.includes(one));
+  return matchesLabels(workload.podLabels, shared) ? rest : undefined;
+}
+
+function convertPolicy({ root, name }: KubernetesObject, context: NetworkContext): void {
+  const spec = root.get('spec');
+  const selector = expressionsOf(spec.get('podSelector'));
+  const given = spec
     .get('policyTypes')
     .items()
     .map((type) => type.choice(['Ingress', 'Egress']));
-  const egress = spec.get('egress');
-  const isOpen = egress.items().some((rule) => {
-    const peers = rule.get('to').items();
-    return rule.get('ports').isEmpty && (peers.length === 0 || peers.some(isAnywhere));
+  const types = given.length > 0 ? given : ['Ingress', spec.get('egress').isEmpty ? '' : 'Egress'];
+  const incoming = rulesOf(spec.get('ingress'), 'from', context);
+  const outgoing = rulesOf(spec.get('egress'), 'to', context).flatMap((one) =>
+    egressRule(one, context),
+  );
+  const limit = (type: string, rules: readonly PolicyRule[]): PolicyRules | undefined =>
+    types.some((one) => one === type) ? PolicyRules.create({ rules }) : undefined;
+  const selected = context.reaches.flatMap((reach) => {
+    const tasks = restOf(selector, reach.workload);
+    return tasks === undefined ? [] : [{ reach, tasks }];
   });
-  egress.ignore();
-  if ((types.length === 0 ? !egress.isEmpty : types.includes('Egress')) && !isOpen)
-    throw egress.problem(
-      'not supported: outgoing connections cannot be limited: remove the rules, and Egress from policyTypes',
-    );
-  const rules = spec
-    .get('ingress')
-    .items()
-    .map((rule) => ruleOf(rule, context));
-  if (types.length > 0 && !types.includes('Ingress')) return undefined;
-  if (!context.reaches.some(({ workload }) => selects(workload.podLabels)))
+  if (selected.length === 0)
     spec
       .get('podSelector')
       .note('selects no workload of this stack, and has no effect on other stacks');
-  else if (isEverything(spec.get('podSelector')))
+  else if (
+    selector.every(
+      ({ operator }) =>
+        operator === SelectorOperator.NOT_IN || operator === SelectorOperator.DOES_NOT_EXIST,
+    )
+  )
     spec
       .get('podSelector')
       .note('applies to this stack only, not to other stacks of the namespace');
-  return { object, selects, rules };
-}
-
-const numberOf = ({ workload }: Reach, port: PortRange['port']): number | undefined =>
-  typeof port === 'string' ? workload.ports.find(({ name }) => name === port)?.port : port;
-
-/** Whether one of the rules includes the port; undefined stands for every port. */
-const covers = (
-  rules: readonly Rule[],
-  reach: Reach,
-  protocol: string,
-  port: number | undefined,
-): boolean =>
-  rules.some(
-    ({ ports }) =>
-      ports?.some((range) => {
-        if (range.protocol !== protocol) return false;
-        const first = numberOf(reach, range.port) ?? Number.NaN;
-        return (
-          range.port === undefined ||
-          (port !== undefined && port >= first && port <= (range.end ?? first))
-        );
-      }) ?? true,
-  );
-
-const protocolName = (protocol: Protocol): string => (protocol === Protocol.UDP ? 'UDP' : 'TCP');
-
-/** Whether some clients may use a port that others may not, or nobody may connect. */
-function limitsSources(rules: readonly Rule[], reach: Reach): boolean {
-  const open = rules.filter(({ openTo }) => openTo !== undefined);
-  if (open.some(({ ports }) => ports === undefined)) return false;
-  return (
-    open.length === 0 ||
-    rules.some(
-      ({ openTo, ports }) =>
-        openTo === undefined &&
-        !ports?.every(({ protocol, port, end }) =>
-          covers(open, reach, protocol, end === undefined ? numberOf(reach, port) : undefined),
-        ),
-    )
-  );
-}
-
-/** Connections from outside the cluster do not come through the namespace's network. */
-function checkOutside({ object }: Policy, rules: readonly Rule[], reach: Reach): void {
-  const { root } = object;
-  const { title } = reach.workload.object;
-  const world = rules.filter(({ openTo }) => openTo === 'world');
-  const closed = [...reach.published, ...(reach.workload.service.endpoint?.ports ?? [])].find(
-    ({ protocol, targetPort }) => !covers(world, reach, protocolName(protocol), targetPort),
-  );
-  if (closed !== undefined)
-    throw root.problem(
-      `not supported: it limits who may use port ${closed.targetPort} of ${title}, but a published port is open to every client: do not publish it, or open it in the policy`,
+  for (const { reach, tasks } of selected) {
+    if (isOnHost(reach)) root.note('does not apply to pods with hostNetwork');
+    const ingress = limit(
+      'Ingress',
+      incoming.flatMap((one) => ingressRule(one, reach.workload)),
     );
-  if (reach.routes.some(({ targetPort }) => !covers(world, reach, 'TCP', targetPort)))
-    root.note('does not apply to the requests that come through an Ingress');
+    reach.policies.push(
+      NetworkPolicy.create({ name, tasks, ingress, egress: limit('Egress', outgoing) }),
+    );
+  }
 }
 
-function apply(
-  policies: readonly Policy[],
-  first: Policy,
-  reach: Reach,
-  context: NetworkContext,
-): void {
-  const rules = policies.flatMap((policy) => policy.rules);
-  const { object, ports, service } = reach.workload;
-  checkOutside(first, rules, reach);
-  const ported = rules.find((rule) => rule.ports !== undefined)?.field.get('ports');
-  const closed = ports.filter(
-    ({ protocol, port }) => !covers(rules, reach, protocolName(protocol), port),
+const isForAll = ({ peers }: PolicyRule): boolean =>
+  peers.length === 0 ||
+  peers.some(({ cidr, except }) => parseCidr(cidr)?.length === 0 && except.length === 0);
+
+const hasPort = ({ ports }: PolicyRule, wanted: number): boolean =>
+  ports.length === 0 ||
+  ports.some(
+    ({ protocol, port, endPort }) =>
+      protocol === Protocol.TCP && (port === 0 || (wanted >= port && wanted <= (endPort || port))),
   );
-  if (rules.every((rule) => rule.ports !== undefined)) {
-    const named =
-      closed.length === 0
-        ? ''
-        : `, also ${[...new Set(closed.map(({ port }) => port))].join(', ')} of ${object.title}`;
-    ported?.note(`ignored: whoever may connect reaches all ports${named}`);
-  }
-  if (!limitsSources(rules, reach)) return;
-  const sources = rules.flatMap((rule) => (rule.openTo === undefined ? rule.sources : []));
-  const clients = context.reaches
-    .map(({ workload }) => workload)
-    .filter((one) => one.service !== service && sources.some((matches) => matches(one.podLabels)));
-  reach.allowFrom = clients.filter((one) => !isHook(one.object)).map((one) => one.service.name);
-  if (rules.length > 0)
-    first.object.root
-      .get('spec', 'ingress')
-      .note(
-        rules.some(({ openTo }) => openTo !== undefined)
-          ? 'sources cannot differ by port, so the ports that are open to all admit only the named workloads of this stack too'
-          : 'admits only the matching workloads of this stack: not hooks, tests, other stacks or ranges of addresses',
-      );
+
+/** The proxy runs on the nodes, and is no pod that a rule could select. */
+function noteRoutes({ policies, routes }: Reach, context: NetworkContext): void {
+  const rules = policies.flatMap(({ ingress }) => ingress?.rules ?? []).filter(isForAll);
+  const first = policies.find(({ ingress }) => ingress !== undefined);
+  if (routes.some(({ targetPort }) => !rules.some((rule) => hasPort(rule, targetPort))))
+    context
+      .find('NetworkPolicy', first?.name ?? '')
+      ?.root.note('does not apply to the requests that come through an Ingress');
 }
 
 export function convertPolicies(context: NetworkContext): void {
-  const policies = context
-    .all('NetworkPolicy')
-    .flatMap((object) => context.attempt(object, () => policyOf(object, context)) ?? []);
-  for (const reach of context.reaches) {
-    const own = policies.filter(({ selects }) => selects(reach.workload.podLabels));
-    const [first] = own;
-    if (first === undefined) continue;
-    if (isOnHost(reach)) first.object.root.note('does not apply to pods with hostNetwork');
-    else
-      context.attempt(first.object, () => {
-        apply(own, first, reach, context);
-      });
-  }
+  for (const object of context.all('NetworkPolicy'))
+    context.attempt(object, () => {
+      convertPolicy(object, context);
+    });
+  for (const reach of context.reaches) noteRoutes(reach, context);
 }

@@ -1,6 +1,6 @@
 /** What Services, Ingresses and NetworkPolicies add to the service of a workload. */
 import { EndpointSpec, NetworkAttachmentConfig } from '#proto';
-import type { DnsName, MappedPort, PortConfig, Route, ServiceSpec } from '#proto';
+import type { DnsName, MappedPort, NetworkPolicy, PortConfig, Route, ServiceSpec } from '#proto';
 import { namespaceNetwork } from '../../namespace.ts';
 import type { Context, Workload } from '../context.ts';
 
@@ -11,8 +11,9 @@ export interface Reach {
   readonly published: PortConfig[];
   readonly routes: Route[];
   affinitySeconds: number;
-  /** Undefined = everyone. */
-  allowFrom: readonly string[] | undefined;
+  readonly policies: NetworkPolicy[];
+  /** Those that it joins besides its own. */
+  readonly namespaces: string[];
 }
 
 export interface NetworkContext extends Context {
@@ -26,7 +27,8 @@ export const reachOf = (workload: Workload): Reach => ({
   published: [],
   routes: [],
   affinitySeconds: 0,
-  allowFrom: undefined,
+  policies: [],
+  namespaces: [],
 });
 
 export const isJob = ({ service }: Workload): boolean => service.mode?.kind === 'replicatedJob';
@@ -41,29 +43,15 @@ export function isIndexed({ object: { kind, root } }: Workload): boolean {
 export const isOnHost = ({ workload }: Reach): boolean =>
   workload.service.task?.networks.some(({ network }) => network === 'host') === true;
 
-/** Notes a name such as `db.other.svc` in the containers' variables or arguments. */
-export function noteOtherNamespace({ object, service }: Workload, namespace: string): void {
-  const containers = [...(service.task?.containers ?? []), ...(service.task?.initContainers ?? [])];
-  const other = containers
-    .flatMap(({ env, command, args }) => [...env, ...command, ...args])
-    .flatMap((text) => [...text.matchAll(/\.([a-z\d-]{1,63})\.svc\b/g)])
-    .find(([, name]) => name !== namespace);
-  if (other !== undefined)
-    object.root.note(
-      `names a Service in the namespace ${other[1]}, which it cannot reach: deploy both into one namespace`,
-    );
-}
-
 export function serviceWith(reach: Reach, namespace: string): ServiceSpec {
   const { service } = reach.workload;
   if (service.task === undefined || isOnHost(reach)) return service;
-  const own = NetworkAttachmentConfig.create({
-    network: namespaceNetwork(namespace),
-    isIsolated: reach.allowFrom !== undefined,
-  });
+  const networks = [namespace, ...reach.namespaces].map((name) =>
+    NetworkAttachmentConfig.create({ network: namespaceNetwork(name) }),
+  );
   return {
     ...service,
-    task: { ...service.task, networks: [own] },
+    task: { ...service.task, networks },
     endpoint: EndpointSpec.create({
       ports: [...(service.endpoint?.ports ?? []), ...reach.published],
       portMap: reach.portMap,
@@ -71,6 +59,6 @@ export function serviceWith(reach: Reach, namespace: string): ServiceSpec {
       sessionAffinitySeconds: reach.affinitySeconds,
     }),
     routes: reach.routes,
-    allowFrom: reach.allowFrom ?? [],
+    networkPolicies: reach.policies,
   };
 }

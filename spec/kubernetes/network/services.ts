@@ -1,7 +1,7 @@
 /** Services become names and ports of the workloads that they select. */
 import { DnsName, DnsNameKind, MappedPort, PortConfig, Protocol, PublishMode } from '#proto';
+import { indexLabels, labelsOfSlot } from '#proto';
 import { portMax } from '../../limits.ts';
-import { indexLabels, labelsOfSlot } from '../../namespace.ts';
 import type { KubernetesObject, Workload } from '../context.ts';
 import { isHook } from '../hooks.ts';
 import type { Field } from '../read/field.ts';
@@ -267,8 +267,20 @@ function convertService(object: KubernetesObject, context: NetworkContext): read
   return ports;
 }
 
-export const convertServices = (context: NetworkContext): ServicePorts =>
-  new Map(
+/** A workload has one setting for all of its Services. */
+function noteAffinity({ root, name }: KubernetesObject, { reaches }: NetworkContext): void {
+  const spec = root.get('spec');
+  if (spec.get('sessionAffinity').text() === 'ClientIP' || isHeadless(root)) return;
+  for (const { workload, names, affinitySeconds } of reaches)
+    if (
+      affinitySeconds > 0 &&
+      names.some((one) => one.name === name && one.target === '' && one.slot === 0)
+    )
+      root.note(`gets the session affinity of another Service of ${workload.object.title}`);
+}
+
+export function convertServices(context: NetworkContext): ServicePorts {
+  const ports = new Map(
     context
       .all('Service')
       .map((object) => [
@@ -276,3 +288,7 @@ export const convertServices = (context: NetworkContext): ServicePorts =>
         context.attempt(object, () => convertService(object, context)),
       ]),
   );
+  for (const object of context.all('Service'))
+    if (ports.get(object.name)?.length) noteAffinity(object, context);
+  return ports;
+}

@@ -26,7 +26,7 @@ const service: SupportTable = {
   'spec.ports[].nodePort': translated('the published port of a NodePort Service'),
   'spec.publishNotReadyAddresses': translated('honoured for headless Services'),
   'spec.selector': translated('matched against the workloads of the same stack'),
-  'spec.sessionAffinity': translated('applies to all Services of the workload'),
+  'spec.sessionAffinity': translated('applies to all Services of the workload, with a warning'),
   'spec.sessionAffinityConfig': yes,
   'spec.trafficDistribution': idle(),
   'spec.type': translated('NodePort and LoadBalancer publish ports on all nodes'),
@@ -42,9 +42,13 @@ const ingress: SupportTable = {
 };
 
 const networkPolicy: SupportTable = {
-  'spec.egress': refused('outgoing connections cannot be limited'),
-  'spec.ingress[].from': translated('only the matching workloads of the stack may connect'),
-  'spec.ingress[].ports': ignored('whoever may connect reaches all ports'),
+  'spec.egress[].to': yes,
+  'spec.egress[].ports': yes,
+  'spec.egress[].ports[].port': translated(
+    'a name is looked up in the workloads of the same stack',
+  ),
+  'spec.ingress[].from': yes,
+  'spec.ingress[].ports': yes,
   'spec.podSelector': translated('matched against the workloads of the same stack'),
   'spec.policyTypes': yes,
 };

@@ -5,6 +5,7 @@ import type { DnsConfig, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from '
 import { invalid, quoted, requireCount, requireDuration, requireEnum } from '../invalid.ts';
 import { limits } from '../../limits.ts';
 import { validateNames } from './validate-names.ts';
+import { validatePolicies } from './validate-policies.ts';
 
 /** Networks local to each node: no addresses are assigned on them. */
 const nodeNetworks: ReadonlySet<string> = new Set(['host', 'none', 'bridge']);
@@ -147,6 +148,7 @@ export function validateEndpoint(spec: ServiceSpec): void {
       '--session-affinity requires --endpoint-mode vip: with dnsrr clients choose the task',
     );
   requireCount('spec.allow_from', '--allow-from', spec.allowFrom, limits.allowFromMax);
+  validatePolicies(spec);
   validateFixedAddresses(spec);
   validateNames(spec, own === undefined && (spec.task?.networks.length ?? 0) > 0);
 }

@@ -26,6 +26,7 @@ import { tableText as overlayText } from '#agent/network/overlay/rules';
 import { LiveNetworkView } from '#agent/network/view/view';
 import { Endpoint, HostAddresses, Network, NetworkAllocation, NetworkChanges } from '#proto';
 import { NetworkHost, NetworkService, NetworkSpec, Protocol, SubnetConfig } from '#proto';
+import { NetworkPolicy, PolicyPeer, PolicyPort, PolicyRule, PolicyRules } from '#proto';
 import { run } from '#test/_support/command';
 import type { Suite } from '#test/_support/host-programs';
 import { firewalldStart } from '#test/_support/other-firewalls';
@@ -43,6 +44,26 @@ const portsFrom = (first: number): PortConfig[] =>
       PortConfig.create({ hostIp, protocol, publishedPort: first + i, targetPort: 80 }),
     ),
   );
+
+const { TCP, UDP, SCTP } = Protocol;
+const allowed = PolicyRules.create({
+  rules: [
+    PolicyRule.create({
+      peers: [
+        {},
+        { cidr: '0.0.0.0/0', except: ['10.0.0.0/8', '10.1.0.0/16'] },
+        { cidr: '::/0', except: ['fd00::1/128'] },
+      ].map((one) => PolicyPeer.create(one)),
+      ports: [
+        { protocol: TCP, port: 80, endPort: 90 },
+        { protocol: UDP },
+        { protocol: SCTP, port: 9 },
+      ].map((one) => PolicyPort.create(one)),
+    }),
+    PolicyRule.create(),
+  ],
+});
+const policy = NetworkPolicy.create({ ingress: allowed, egress: allowed });
 
 /** An isolated network and the ingress network, each with a plain service, one with affinity and one without tasks. */
 function everything(): NetworkChanges {
@@ -74,6 +95,8 @@ function everything(): NetworkChanges {
         portMap: (n === 1 ? [Protocol.TCP, Protocol.UDP] : []).map((protocol) =>
           MappedPort.create({ protocol, port: 80, targetPort: 8080 }),
         ),
+        labels: { 'io.kubernetes.namespace': 'prod' },
+        networkPolicies: [policy],
         ports: network.isIngress ? portsFrom(1_000 * i) : [],
       }),
     );
@@ -121,7 +144,11 @@ if (runsInOwnNamespaces(test, import.meta.url, { config: 'ava.config.js', suites
     );
     t.deepEqual(unused, [], 'every map and set has elements');
     await write(contents.takeAll());
-    const services = everything().services.map((one) => ({ ...one, portMap: [] }));
+    const services = everything().services.map((one) => ({
+      ...one,
+      portMap: [],
+      networkPolicies: [NetworkPolicy.create({ egress: PolicyRules.create() })],
+    }));
     rules.apply(view.apply(NetworkChanges.create({ services })));
     await write(contents.take());
     rules.apply(view.apply(everything()));

@@ -4,6 +4,7 @@ import {
   CreateServiceRequest,
   DnsName,
   EndpointSpec,
+  NetworkAttachmentConfig,
   NetworkSpec,
   Role,
   SecretSpec,
@@ -21,6 +22,7 @@ import {
   policies,
   policyLabel,
 } from '#spec/namespace';
+import { policyLabelsOf } from '#manager/tasks/network-names';
 import { aGrant } from '#test/_support/callers';
 import { refusal } from '#test/_support/control';
 import { StackWorld, stackService } from '#test/_support/stack-world';
@@ -261,6 +263,34 @@ test('a confined deployer has the namespaces that are named like its stacks', as
   t.is(await deploy(world.ann, 'a', 'a'), 'accepted');
   const team = await world.caller(aGrant(Role.DEPLOYER, 'd'), aGrant(Role.DEPLOYER, 'default'));
   t.is(await deploy(team, 'd', 'default'), 'accepted');
+});
+
+test('joining another namespace needs the role for it, and no label or network fakes one', async (t) => {
+  const world = await TwoStacks.make();
+  const deploy = (caller: typeof root, name: string, ...others: readonly string[]) => {
+    const networks = [name, ...others].map((one) =>
+      NetworkAttachmentConfig.create({ network: `${one}_namespace` }),
+    );
+    const spec = pod(`${name}_app`);
+    const services = [{ ...spec, task: spec.task && { ...spec.task, networks } }];
+    return world.ask(caller, 'deployStack', {
+      spec: StackSpec.create({ name, namespace: name, services }),
+    });
+  };
+  t.is(await deploy(root, 'c'), 'accepted');
+  t.regex(await deploy(world.ann, 'a', 'c'), /^(?:PERMISSION_DENIED|NOT_FOUND): .*c_namespace/);
+  const team = await world.caller(aGrant(Role.DEPLOYER, 'd'), aGrant(Role.DEPLOYER, 'c'));
+  t.is(await deploy(team, 'd', 'c'), 'accepted');
+  const fake = NetworkSpec.create({ name: 'a_fake', namespace: 'c', labels: labelsOf('a') });
+  await world.ask(root, 'createNetwork', { spec: fake });
+  world.store.view((tx) => {
+    const claimed = (network: string) => {
+      const spec = stackService('x', { network: tx.byName('network', network)?.id ?? 'missing' });
+      return policyLabelsOf(tx, { ...spec, labels: { [namespaceLabel]: 'c' } })[namespaceLabel];
+    };
+    t.truthy(tx.byName('network', 'a_fake'));
+    t.deepEqual(['d_namespace', 'a_fake'].map(claimed), ['d', undefined]);
+  });
 });
 
 test('only its deployers read a stack’s Secrets, and no other secret is returned', async (t) => {

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { DnsNameKind } from '#proto';
+import type { PolicyRules } from '#proto';
 import { routeUrl } from '#spec/service/route-url';
 import { dnsNameSummary } from '#spec/service/syntax/names';
 import { routeOptions } from '#spec/service/syntax/route';
@@ -249,64 +250,111 @@ const policy = (spec: object) =>
 const pods = [workload('db'), workload('web'), workload('other')];
 const fromWeb = { podSelector: { matchLabels: { app: 'web' } } };
 
-test('a NetworkPolicy that limits the sources isolates its workloads', (t) => {
-  const admitted = (...ingress: readonly object[]): string => {
-    const result = convert([...pods, policy({ ingress })]);
-    t.false(serviceOf(result, 'web')?.task?.networks[0]?.isIsolated);
-    const db = serviceOf(result, 'db');
-    return db?.task?.networks[0]?.isIsolated === true ? db.allowFrom.join() : 'all';
-  };
-  const namespace = (name: string) => ({
-    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
-  });
-  t.is(admitted(), '');
-  t.is(admitted({}), 'all');
-  t.is(admitted({ from: [null] }), '');
-  t.is(admitted({ from: [{ podSelector: {} }] }), 'all');
-  t.is(admitted({ from: [namespace('default')] }), 'all');
-  t.is(admitted({ from: [namespace('monitoring')] }), '');
-  t.is(admitted({ from: [{ ...fromWeb, ...namespace('monitoring') }] }), '');
-  t.is(admitted({ from: [{ ipBlock: { cidr: '10.0.0.0/8' } }, fromWeb] }), 'shop_web');
-  t.is(
-    admitted({ from: [fromWeb], ports: [{ port: 8080 }] }, { ports: [{ port: 9187 }] }),
-    'shop_web',
-  );
-  t.is(
-    admitted({ from: [fromWeb], ports: [{ port: 8080 }] }, { ports: [{ port: 'http' }] }),
-    'all',
-  );
+const rulesText = ({ rules }: PolicyRules): string =>
+  rules
+    .map(({ peers, ports }) => {
+      const who = peers.map(({ cidr, except, labels }) =>
+        [cidr, ...except, ...labels.map(({ values }) => values.join('|'))]
+          .filter(Boolean)
+          .join(' '),
+      );
+      return `[${who.join()}]:[${ports.map(({ port, endPort }) => (endPort ? `${port}-${endPort}` : port)).join()}]`;
+    })
+    .join(' ');
+
+function limitsOf(spec: object): readonly (string | undefined)[] {
+  const result = convert([...pods, policy(spec)]);
+  const [{ ingress, egress } = {}] = serviceOf(result, 'db')?.networkPolicies ?? [];
+  return [ingress, egress].map((one) => one && rulesText(one));
+}
+
+const inNamespace = (labels: object) => ({ namespaceSelector: { matchLabels: labels } });
+
+test('a NetworkPolicy limits the directions that it names, or has rules for', (t) => {
+  t.deepEqual(limitsOf({}), ['', undefined]);
+  t.deepEqual(limitsOf({ egress: [{}] }), ['', '[]:[]']);
+  t.deepEqual(limitsOf({ policyTypes: ['Egress'], ingress: [{}] }), [undefined, '']);
 });
 
-test('what a NetworkPolicy closes and the cluster cannot is reported', (t) => {
+test('a rule whose peers or ports match nothing allows nothing', (t) => {
+  const admitted = (rule: object) => limitsOf({ ingress: [rule] })[0];
+  t.is(
+    admitted({ from: [fromWeb], ports: [{ port: 'http' }, { port: 1, endPort: 3 }] }),
+    '[default web]:[8080,1-3]',
+  );
+  t.is(
+    admitted({ from: [{ ...fromWeb, ...inNamespace({ 'kubernetes.io/metadata.name': 'ops' }) }] }),
+    '[ops web]:[]',
+  );
+  t.is(
+    admitted({ from: [{ ipBlock: { cidr: '10.1.2.3/8', except: ['10.1.0.0/16'] } }] }),
+    '[10.0.0.0/8 10.1.0.0/16]:[]',
+  );
+  t.is(admitted({ from: [inNamespace({ team: 'ops' })] }), '');
+  t.is(admitted({ ports: [{ port: 'missing' }] }), '');
+  const reached = (port: string) => limitsOf({ egress: [{ to: [fromWeb], ports: [{ port }] }] })[1];
+  t.is(reached('http'), '[Deployment web default]:[8080]');
+  t.is(reached('missing'), '');
+});
+
+test('what a NetworkPolicy cannot do here is reported, and an invalid one is refused', (t) => {
   const notes = (spec: object, ...more: readonly object[]) =>
     convert([...pods, policy(spec), ...more]).warnings.join('\n');
-  const open = { ingress: [{}], policyTypes: ['Ingress', 'Egress'] };
-  t.is(notes({ ...open, egress: [{}] }), '');
-  t.regex(
-    notes({ ingress: [{ ports: [{ port: 1 }] }] }),
-    /reaches all ports, also 8080 of Deployment\/db/,
-  );
+  t.is(notes({ ingress: [{ ports: [{ port: 1 }] }], egress: [{ to: [fromWeb] }] }), '');
   t.regex(notes({ podSelector: {} }), /applies to this stack only/);
   t.regex(notes({ podSelector: { matchLabels: { app: 'gone' } } }), /selects no workload/);
-  t.regex(
-    notes({ podSelector: fromWeb.podSelector }, service('web'), ingress()),
-    /through an Ingress/,
+  t.regex(notes({ ingress: [{ from: [inNamespace({ team: 'ops' })] }] }), /have no label team/);
+  t.regex(notes(fromWeb, service('web'), ingress()), /through an Ingress/);
+  t.is(
+    notes({ ...fromWeb, ingress: [{ ports: [{ port: 'http' }] }] }, service('web'), ingress()),
+    '',
   );
-  for (const spec of [
-    open,
-    { egress: [{ ports: [{ port: 53 }] }] },
-    { egress: [{ to: [fromWeb] }] },
+  const cases: readonly (readonly [object, RegExp])[] = [
+    [{ form: [fromWeb] }, /did you mean from/],
+    [{ from: [{}] }, /needs a podSelector/],
+    [{ from: [{ ipBlock: { cidr: '10.0.0.0/33' } }] }, /expected a range/],
+    [{ from: [{ ipBlock: { cidr: '10.0.0.0/8', except: ['11.0.0.0/9'] } }] }, /must be a part/],
+    [{ ports: [{ port: 'http', endPort: 9 }] }, /needs a port with a number/],
+    [{ ports: Array.from({ length: 1_025 }, (_, at) => ({ port: at + 1 })) }, /more than 1024/],
+  ];
+  for (const [rule, message] of cases)
+    t.regex(refusal([...pods, policy({ ingress: [rule] })]), message);
+});
+
+test('a workload joins the namespaces that its settings name, if the user can see them', (t) => {
+  const existing = {
+    secrets: [],
+    configs: [],
+    volumes: [],
+    namespaces: ['default', 'prod', 'ops'],
+  };
+  const joined = (value: string, annotations = {}): string => {
+    const containers = [{ name: 'c', image: 'app:1', envFrom: [{ secretRef: { name: 's' } }] }];
+    const secret = object('Secret', 's', { stringData: { URL: value } });
+    const result = convert(
+      [workload('web', { pod: { containers }, metadata: { annotations } }), secret],
+      { existing },
+    );
+    const networks = serviceOf(result, 'web')?.task?.networks ?? [];
+    return [...networks.slice(1).map(({ network }) => network), ...result.warnings].join();
+  };
+  for (const value of [
+    'db.prod.svc',
+    'db-0.db.prod.svc.cluster.local',
+    'pg://u:p@db.prod/app',
+    'db.prod:5432',
   ])
-    t.regex(refusal([...pods, policy(spec)]), /outgoing connections cannot be limited/);
-  t.regex(
-    refusal([
-      ...pods,
-      policy({ ingress: [{ from: [{ podSelector: {} }] }] }),
-      service('db', { type: 'NodePort' }),
-    ]),
-    /a published port is open to every client/,
-  );
-  t.regex(refusal([...pods, policy({ ingress: [{ form: [fromWeb] }] })]), /did you mean from/);
+    t.is(joined(value), 'prod_namespace', value);
+  for (const value of [
+    'db.default.svc',
+    'settings.prod',
+    'https://db.prod.example.com',
+    'kube-dns.kube-system.svc',
+  ])
+    t.is(joined(value), '', value);
+  t.regex(joined('db.hidden.svc'), /^a\.yaml.*cannot reach the namespace hidden/);
+  t.is(joined('db.prod.svc', { 'tessera.io/namespaces': 'ops' }), 'ops_namespace');
+  t.is(joined('db.prod.svc', { 'tessera.io/namespaces': '' }), '');
 });
 
 test('an Ingress uses the certificate that another stack of the namespace has', (t) => {

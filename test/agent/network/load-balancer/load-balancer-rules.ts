@@ -14,6 +14,8 @@ import {
   Protocol,
   SubnetConfig,
 } from '#proto';
+import { Expression, NetworkPolicy, PolicyPeer, PolicyRule, PolicyRules } from '#proto';
+import { parseDnsName } from '#spec/service/syntax/names';
 import { LoadBalancerRules } from '#agent/network/load-balancer/load-balancer-rules';
 import type { TableChange } from '#agent/network/load-balancer/table-contents';
 import { LiveNetworkView } from '#agent/network/view/view';
@@ -367,6 +369,57 @@ test('a host port is forwarded in the address families that port and task share'
   t.deepEqual([world.map('host_port4'), world.map('address_host_port4')], [{}, {}]);
 });
 
+function admitting(namespace: string): NetworkPolicy {
+  const labels = [Expression.create({ key: 'io.kubernetes.namespace', values: [namespace] })];
+  const rules = [PolicyRule.create({ peers: [PolicyPeer.create({ labels })] })];
+  return NetworkPolicy.create({ ingress: PolicyRules.create({ rules }) });
+}
+
+const nameForSlot = (n: number, id: number, slot: number) => ({
+  dnsNames: [parseDnsName('', `name=one,slot=${slot}`)],
+  nameAddresses: [
+    { name: 'one', networkId: `n${n}`, address: `10.0.${n}.${10 + id}`, addressV6: '' },
+  ],
+});
+
+test('the virtual IP of a name with a slot follows the task in that slot', (t) => {
+  const world = new World();
+  const inSlot = (task: number, slot: number) => endpoint(1, 0, task, { slot });
+  const endpoints = [inSlot(1, 1), inSlot(2, 2)];
+  world.update({
+    networks: [network(1)],
+    services: [service(1, 0, nameForSlot(1, 0, 2))],
+    endpoints,
+  });
+  t.deepEqual(world.backends('vip4', '10.0.1.10'), ['10.0.1.22']);
+  world.update({ removedEndpoints: ['n1/t2'] });
+  t.deepEqual(Object.keys(world.map('idle4')), ['10.0.1.10']);
+  world.update({ endpoints: [inSlot(3, 2)] });
+  t.deepEqual(world.backends('vip4', '10.0.1.10'), ['10.0.1.23']);
+});
+
+test('a policy stops admitting an address that has passed to another task', (t) => {
+  const world = new World();
+  const within = (id: number, namespace: string, networkPolicies: readonly NetworkPolicy[] = []) =>
+    service(1, id, { labels: { 'io.kubernetes.namespace': namespace }, networkPolicies });
+  const admitted = () =>
+    [...(world.table?.elements ?? [])].flatMap(([name, keys]) =>
+      name.startsWith('peers4') ? [...keys.keys()] : [],
+    );
+  const services = [within(0, 'b', [admitting('a')]), within(1, 'a'), within(2, 'b')];
+  world.update({
+    networks: [network(1)],
+    services,
+    endpoints: [endpoint(1, 0, 1), endpoint(1, 1, 2)],
+  });
+  t.deepEqual(admitted(), ['10.0.1.22']);
+  const heir = (id: number, task: number) => endpoint(1, id, task, { address: '10.0.1.22' });
+  world.update({ removedEndpoints: ['n1/t2'], endpoints: [heir(1, 3)] });
+  t.deepEqual(admitted(), ['10.0.1.22']);
+  world.update({ removedEndpoints: ['n1/t3'], endpoints: [heir(2, 5)] });
+  t.deepEqual(admitted(), []);
+});
+
 const services = 3;
 const tasks = 12;
 const message = fc.oneof(
@@ -388,8 +441,11 @@ const message = fc.oneof(
         from: fc.subarray(['s0', 's1', 's2', 's3']),
         hasVip: fc.boolean(),
         isIsolated: fc.boolean(),
+        label: fc.constantFrom('a', 'b'),
+        admitted: fc.subarray(['a', 'b']),
+        slot: fc.nat(2),
       })
-      .map(({ n, id, hasPort, affinity, from, hasVip, isIsolated }) => ({
+      .map(({ n, id, hasPort, affinity, from, hasVip, isIsolated, label, admitted, slot }) => ({
         services: [
           service(n, id, {
             ...(hasVip ? {} : { address: '', addressV6: '' }),
@@ -399,6 +455,9 @@ const message = fc.oneof(
             sessionAffinitySeconds: affinity,
             allowFromIds: from,
             isIsolated,
+            labels: { 'io.kubernetes.namespace': label },
+            networkPolicies: admitted.map(admitting),
+            ...(slot === 0 ? {} : nameForSlot(n, id, slot)),
           }),
         ],
       })),
@@ -415,7 +474,7 @@ const message = fc.oneof(
 );
 
 function toEndpoint([n, task, isServing]: readonly [number, number, boolean]) {
-  return { endpoints: [endpoint(n, task % services, task, { isServing })] };
+  return { endpoints: [endpoint(n, task % services, task, { isServing, slot: 1 + (task % 2) })] };
 }
 
 /** The table without the order of backends, and without chains that are kept for later. */

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { NetworkPolicy } from '#proto';
 import { deferred, seededRandom, silentLogger, silentMetrics } from '#lib';
 import { LoadBalancer } from '#agent/network/load-balancer/load-balancer';
 import type { ViewSource } from '#agent/network/view/consumer';
@@ -162,6 +163,29 @@ test('in a namespace a task waits to learn that its service is isolated, and to 
   await update({ services: [{ ...service(), isIsolated: true }], endpoints: [task(1)] });
   await clock.advance(1_000);
   t.true(await guarded);
+  instance.loadBalancer.close();
+});
+
+test('a task with a network policy waits for the rules of all its addresses', async (t) => {
+  const { clock, host, instance, update } = world();
+  const networks = [
+    Network.create({ id: 'n', spec: NetworkSpec.create({ namespace: 'shop' }) }),
+    Network.create({ id: 'm', spec: NetworkSpec.create() }),
+  ];
+  const limited = {
+    ...service(),
+    networkPolicies: [NetworkPolicy.create({ egress: { rules: [] } })],
+  };
+  await update({ isFull: true, networks, services: [limited], endpoints: [task(1)] });
+  const second = { networkId: 'm', address: '10.0.2.11', addressV6: '' };
+  const guarded = instance.loadBalancer
+    .waitForRules([...addresses, second], signal)
+    .then(() => [...(host.table?.elements.get('egress4')?.keys() ?? [])]);
+  await clock.advance(1_000);
+  const there = { ...limited, networkId: 'm', address: '10.0.2.2', ports: [] };
+  await update({ services: [there], endpoints: [{ ...task(1), ...second }] });
+  await clock.advance(1_000);
+  t.deepEqual(await guarded, ['10.0.1.11', '10.0.2.11']);
   instance.loadBalancer.close();
 });
 
