@@ -17,24 +17,24 @@ export const command: CommandModule = {
     command.description(
       'DROPPED is the output that nodes removed before they could send it, or that the receiver rejected.',
     );
-    addListFlags(command, ['tsctl log-drain ls'], 'names');
+    addListFlags(command, ['tsctl log-drain ls', "tsctl log-drain ls --format '{{.Name}} {{.Format}}'"], 'names');
     command.action(async (options: ListOptions) => {
       const connection = await cli.connect();
       const { drains } = await connection.call(ControlService.listLogDrains);
       const nowMs = cli.clock.now();
       printList(cli, options, {
-        headers: ['NAME', 'TYPE', 'FORMAT', 'CREATED', 'DROPPED', 'STATUS'],
+        headers: ['NAME', 'TYPE', 'CREATED', 'DROPPED', 'STATUS'],
         items: drains,
         row: (drain) => [
           drain.name,
           drain.type,
-          drain.format,
           ago(nowMs, drain.createdAtMs),
           humanMemory(drain.droppedBytes),
           statusOf(drain),
         ],
         id: ({ name }) => name,
         name: ({ name }) => name,
+        fields: { Format: ({ format }) => format },
         json: (drain) => toJson(LogDrainInfo, drain),
       });
     });

@@ -10,14 +10,17 @@ import { stackStateText } from '../../stack/states.ts';
 export const command: CommandModule = {
   configure(command, cli) {
     command.description(
-      "Lists stacks. One that is 'unmanaged' has no revisions, because it was deployed with 'docker stack deploy' or its services were only given its label.",
+      "Lists stacks. One that is 'unmanaged' has no revisions, because it was deployed with 'docker stack deploy' or its services were only given its label. --quiet and --format leave those out.",
     );
     addListFlags(command, ['tsctl stack ls', "tsctl stack ls --format '{{.Name}}'"], 'names');
     command.action(async (options: ListOptions) => {
       const nowMs = cli.clock.now();
+      const stacks = await listAllStacks(await cli.connect());
+      // Scripts pass the names to commands that need a revision.
+      const isForScript = options.quiet === true || options.format !== undefined;
       printList(cli, options, {
         headers: ['NAME', 'SERVICES', 'REVISION', 'STATE', 'DEPLOYED'],
-        items: await listAllStacks(await cli.connect()),
+        items: stacks.filter(({ stack }) => !isForScript || stack.revision > 0),
         row: ({ stack, services }) => [
           stack.name,
           String(services),
