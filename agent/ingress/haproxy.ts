@@ -76,6 +76,8 @@ export class Haproxy implements IngressProxy {
   readonly #drains = new Map<Deferred<void>, string>();
   #waiting: Deferred<void>[] = [];
   #state: ProxyState | undefined;
+  /** As it was applied; `#state` may hold requests for longer. */
+  #given: ProxyState | undefined;
   /** Its files are written. */
   #desired: Desired | undefined;
   /** Undefined while it is not known. */
@@ -152,8 +154,8 @@ export class Haproxy implements IngressProxy {
   }
 
   apply(state: ProxyState): Promise<void> {
-    this.#state = state;
-    this.#demand.follow(state);
+    this.#given = state;
+    this.#planAgain();
     return this.#nextPass();
   }
 
@@ -191,7 +193,10 @@ export class Haproxy implements IngressProxy {
   }
 
   #planAgain(): void {
-    this.#state &&= { ...this.#state };
+    if (this.#given !== undefined) {
+      this.#state = this.#listenChecks.withLastingHolds(this.#given);
+      this.#demand.follow(this.#state);
+    }
     this.#wakeup.trigger();
   }
 

@@ -3,7 +3,9 @@
  * RUNNING before it listens, and HAProxy would retry the held requests only three times, a second apart.
  */
 import type { Clock, Ms, Timer } from '#lib';
+import { taskOfServer } from './plan.ts';
 import type { Plan, PlannedBackend } from './plan.ts';
+import type { ProxyState } from './proxy-port.ts';
 import type { Running } from './read-back.ts';
 
 /** Between attempts, while this node holds requests for the service and otherwise. */
@@ -29,6 +31,8 @@ export class ListenChecks {
   /** By "SERVER:PORT". */
   #checks = new Map<string, Check>();
   #admitted: Plan | undefined;
+  /** `holdMs` by service, in the latest state. */
+  #holds: ReadonlyMap<string, Ms> = new Map();
   #inherited: ReadonlySet<string> = new Set();
 
   constructor(options: ListenChecksOptions) {
@@ -62,6 +66,30 @@ export class ListenChecks {
     this.#inherited = new Set();
     this.#admitted = { ...plan, backends };
     return this.#admitted;
+  }
+
+  /** On this node the gap of an update lasts until a task has accepted a connection, which may be after the update. */
+  withLastingHolds(state: ProxyState): ProxyState {
+    const services = state.services.map((service) => {
+      const holdMs = service.holdMs === 0 ? this.#holds.get(service.serviceId) : undefined;
+      return holdMs !== undefined && this.#isUnreached(service.serviceId, state)
+        ? { ...service, isAutoscaled: true, holdMs }
+        : service;
+    });
+    const held = services.filter(({ holdMs }) => holdMs > 0);
+    this.#holds = new Map(held.map(({ serviceId, holdMs }) => [serviceId, holdMs]));
+    return { ...state, services };
+  }
+
+  #isUnreached(serviceId: string, { endpoints }: ProxyState): boolean {
+    const reached = [
+      ...[...this.#checks].flatMap(([key, { isPassed }]) => (isPassed ? key : [])),
+      ...[...(this.#admitted?.backends.values() ?? [])].flatMap((backend) =>
+        backend.serviceId === serviceId ? [...backend.servers.keys()] : [],
+      ),
+    ].map(taskOfServer);
+    const serving = endpoints.filter((one) => one.serviceId === serviceId && one.isServing);
+    return serving.length > 0 && !serving.some(({ taskId }) => reached.includes(taskId));
   }
 
   /** The servers that an earlier agent has enabled need no check. Returns whether `admit` has to be called again. */

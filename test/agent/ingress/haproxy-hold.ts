@@ -171,6 +171,44 @@ test.serial('long: a request that still waits when the update ends reaches the t
   t.like(await answer, { status: 200 });
 });
 
+test.serial('long: after an update, requests wait until this node reaches the task', async (t) => {
+  const proxy = await RealProxy.create(t);
+  proxy.autoscaledRoute('a', { host: 'a.test' });
+  proxy.services.set('a', RoutedService.create({ ...proxy.services.get('a'), holdMs: 60_000 }));
+  await proxy.apply();
+  proxy.route('a', { host: 'a.test' });
+  const address = proxy.addEndpoint('a', 'a1');
+  await proxy.apply();
+  const answer = proxy.ask('http://a.test/');
+  await untilLoad(proxy, 0, 1);
+  const server = createServer((incoming, response) => echo(incoming, response, 'a1'));
+  t.teardown(() => server.close().closeAllConnections());
+  server.listen(proxy.taskPort, address);
+  t.like(await answer, { status: 200 });
+  await poll('holding to end', () => proxy.samples.at(-1)?.size === 0);
+});
+
+test.serial('long: requests wait in the gap of each further update', async (t) => {
+  const proxy = await RealProxy.create(t);
+  proxy.route('a', { host: 'a.test' });
+  await proxy.addTask('a', 'a0');
+  await proxy.apply();
+  for (const number of [1, 2, 3, 4]) {
+    proxy.autoscaledRoute('a', { host: 'a.test' });
+    proxy.services.set('a', RoutedService.create({ ...proxy.services.get('a'), holdMs: 60_000 }));
+    proxy.endpoints.clear();
+    await proxy.apply();
+    const answer = proxy.ask('http://a.test/', post('x'));
+    await untilLoad(proxy, 0, 1);
+    await proxy.addTask('a', `a${number}`);
+    await proxy.apply();
+    t.like(await answer, { status: 200 });
+    proxy.route('a', { host: 'a.test' });
+    await proxy.apply();
+    t.like(await proxy.ask('http://a.test/', post('x')), { status: 200 });
+  }
+});
+
 test.serial('long: WebSockets, gRPC and cookies pass after being held, and count', async (t) => {
   const proxy = await RealProxy.create(t);
   const { httpPort, httpsPort } = proxy.host.setup;
