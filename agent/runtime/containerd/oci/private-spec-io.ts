@@ -8,6 +8,11 @@ import { scriptFile } from '#lib/script-file-io';
 import type { OciSpec } from './oci-types.ts';
 
 const script = scriptFile(import.meta.url, 'private-spec.sh');
+/**
+ * A task's shim runs in the bundle of its first container, which is deleted when that container is restarted. A shell that
+ * starts there writes a complaint to the container's output.
+ */
+const interpreter = '#!/usr/bin/env -S -C / /bin/sh';
 const pathAnnotation = 'tessera.spec';
 
 /** What containerd gets. */
@@ -30,7 +35,7 @@ export async function keepPrivate(
   const setting = `runtime='${ociRuntime.replaceAll("'", "'\\''")}'`;
   try {
     await replaceFile(path, JSON.stringify(spec), 0o600);
-    await replaceFile(`${path}.sh`, `#!/bin/sh\n${setting}\n${script}`, 0o700);
+    await replaceFile(`${path}.sh`, `${interpreter}\n${setting}\n${script}`, 0o700);
   } catch (error) {
     const message = `writing secrets and configs failed: ${messageOf(error)}`;
     throw new ClusterError('RUNTIME_ERROR', message, { cause: error });

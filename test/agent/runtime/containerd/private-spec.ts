@@ -20,6 +20,9 @@ test('only the OCI runtime and further processes get the real spec', async (t) =
   await writeFile(join(bundle, 'config.json'), text);
   const seen = await run([stored.ociRuntime ?? '', 'create', '--bundle', bundle, 'id']);
   t.deepEqual([JSON.parse(seen), JSON.parse(await realSpecText(text))], [spec, spec]);
+  const inDeleted = 'mkdir "$0/gone"; cd "$0/gone"; rmdir "$0/gone"; exec "$@" 2>&1';
+  const argv = [stored.ociRuntime ?? '', 'create', '--bundle', bundle, 'id'];
+  t.is(await run(['sh', '-c', inDeleted, folder, ...argv]), seen, 'from a deleted directory');
   await rm(join(folder, '0'));
   await t.throwsAsync(realSpecText(text), { code: 'NOT_FOUND' });
 });
