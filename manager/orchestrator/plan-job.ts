@@ -4,7 +4,7 @@
  */
 import { shortId } from '#lib';
 import type { Ms } from '#lib';
-import { JobRunState, JobStatus, TaskState } from '#proto';
+import { JobRunState, JobStatus, TaskState, containerRestartCount } from '#proto';
 import type { ContainerSpec, JobRun, Service, Task } from '#proto';
 import { limitOf, remainingConcurrency } from './job-concurrency.ts';
 import { divideCompletions, divideNodes, failuresOf, isFailed, slotsByRun } from './job-slots.ts';
@@ -182,7 +182,11 @@ function endOf(
       .at(-1);
     const why = last === undefined ? '' : `; the last: ${describe(last)}`;
     const tasks = failures === 1 ? '1 task' : `${failures} tasks`;
-    return failed(`${tasks} failed, and the back-off limit is ${limit}${why}`);
+    const what =
+      containerRestartCount(last?.status) > 0
+        ? `its containers failed ${failures === 1 ? 'once' : `${failures} times`}`
+        : `${tasks} failed`;
+    return failed(`${what}, and the back-off limit is ${limit}${why}`);
   }
   const deadlineMs = deadlineMsOf(service);
   return run.startedAtMs + deadlineMs <= nowMs

@@ -6,6 +6,7 @@
 import { assertNever, shortId } from '#lib';
 import type { Ms } from '#lib';
 import { CanaryState, FailureAction, NodeState, TaskState, UpdateState } from '#proto';
+import { containerRestartCount, localRestartsText } from '#proto';
 import { UpdateStatus } from '#proto';
 import type { CanaryCounts, Service, ServiceSpec, Task, UpdateConfig } from '#proto';
 import { kindLabel } from '#spec/namespace';
@@ -352,6 +353,8 @@ export function rollbackStep(
 
 function reasonOf(task: Task): string {
   const { status } = task;
+  if (containerRestartCount(status) > 0 && !isStopped(task))
+    return `task ${shortId(task.id)}: ${localRestartsText(status)}`;
   const reason = status?.error || status?.message || 'task exited';
   const why = isStopped(task) ? reason : `did not start in time: ${reason}`;
   return `task ${shortId(task.id)}: ${why}`;
