@@ -10,6 +10,7 @@ import type { ExecutionContext } from 'ava';
 import { debianImage } from '#test/_support/debian-image';
 import { Lab, registerLabCleanup } from '#test/_support/lab';
 import type { RuntimeTask } from '#test/_support/lab';
+import { LabFaults } from '#test/_support/lab-faults';
 import { poll } from '#test/_support/poll';
 import { ociArchive } from '../../scripts/image-archive.ts';
 
@@ -29,6 +30,9 @@ const values = {
   livenessProbe: { timeoutSeconds: 20 },
   valkeyConfig: 'appendonly yes\nrepl-diskless-sync-delay 0',
 };
+
+/** By name. */
+type Containers = Partial<Record<string, RuntimeTask>>;
 
 let lab: Lab;
 let folder: string;
@@ -55,7 +59,7 @@ const shell = async (task: string, script: string): Promise<string> =>
   (await lab.tsctl(['exec', task, '--', 'sh', '-c', script])).trim();
 
 /** The running containers of the primary, as containerd lists them. */
-async function containersOfPrimary(): Promise<Partial<Record<string, RuntimeTask>>> {
+async function containersOfPrimary(): Promise<Containers> {
   const taskId = await shell(primary, 'echo $TESSERA_TASK_ID');
   const own = (await lab.runningOf(service)).filter(({ id }) => id.startsWith(taskId));
   return Object.fromEntries(own.map((one) => [one.id.slice(taskId.length + 1), one]));
@@ -72,7 +76,10 @@ async function expectReplication(t: ExecutionContext): Promise<void> {
     patient,
   );
   const keys = `seq ${written + 1} ${(written += 10)}`;
-  const answers = await shell(replica, `for n in $(${keys}); do valkey-cli -h db-valkey set k$n $n; done`);
+  const answers = await shell(
+    replica,
+    `for n in $(${keys}); do valkey-cli -h db-valkey set k$n $n; done`,
+  );
   t.is(answers, Array(10).fill('OK').join('\n'));
   for (const task of [primary, replica])
     await poll(
@@ -83,6 +90,21 @@ async function expectReplication(t: ExecutionContext): Promise<void> {
   const metrics = await shell(primary, 'wget -qO- 127.0.0.1:9121/metrics');
   t.regex(metrics, /^redis_up 1$/m);
   t.regex(metrics, /^redis_connected_slaves [1-9]$/m);
+}
+
+async function expectRestart(t: ExecutionContext, before: Containers): Promise<void> {
+  const after = await poll(
+    'the server runs again',
+    async () => {
+      const now = await containersOfPrimary();
+      const pid = now['db-valkey']?.pid;
+      return pid !== undefined && pid !== before['db-valkey']?.pid ? now : undefined;
+    },
+    patient,
+  );
+  t.truthy(after['metrics']);
+  t.deepEqual(after['metrics'], before['metrics']);
+  await expectReplication(t);
 }
 
 test.before('a lab of two hosts with the images', async () => {
@@ -107,18 +129,7 @@ test.serial('the chart is installed', async (t) => {
 test.serial('a server that exits with 0 starts again beside its exporter', async (t) => {
   const before = await containersOfPrimary();
   await shell(replica, 'valkey-cli -h db-valkey shutdown');
-  const after = await poll(
-    'the server runs again',
-    async () => {
-      const now = await containersOfPrimary();
-      const pid = now['db-valkey']?.pid;
-      return pid !== undefined && pid !== before['db-valkey']?.pid ? now : undefined;
-    },
-    patient,
-  );
-  t.truthy(after['metrics']);
-  t.deepEqual(after['metrics'], before['metrics']);
-  await expectReplication(t);
+  await expectRestart(t, before);
   t.regex(
     await lab.tsctl(['service', 'ps', '--no-trunc', service]),
     /\(restart 1\) +"restarted once: container db-valkey: exited with code 0"/,
@@ -126,6 +137,15 @@ test.serial('a server that exits with 0 starts again beside its exporter', async
   t.regex(await lab.tsctl(['events', '--since', '1h', '--until', '0s']), /task restart /);
   const logs = await lab.tsctl(['service', 'logs', primary]);
   t.is(logs.match(/Ready to accept connections/g)?.length, 2);
+});
+
+test.serial('it also does if it exits while tesserad is being restarted', async (t) => {
+  const before = await containersOfPrimary();
+  const { host = '', pid = 0 } = before['db-valkey'] ?? {};
+  const faults = new LabFaults(lab);
+  faults.signal(host, 'SIGSTOP');
+  await lab.exec(host, ['sh', '-c', `kill ${pid}`]).finally(() => faults.signal(host, 'SIGKILL'));
+  await expectRestart(t, before);
 });
 
 test.serial('an upgrade replaces the pods and keeps the data', async (t) => {
@@ -137,7 +157,7 @@ test.serial('an upgrade replaces the pods and keeps the data', async (t) => {
   await expectReplication(t);
 });
 
-test.serial("a drain moves the primary with its data, and the replica finds it", async (t) => {
+test.serial('a drain moves the primary with its data, and the replica finds it', async (t) => {
   const source = (await containersOfPrimary())['db-valkey']?.host ?? '';
   await lab.tsctl(['node', 'drain', '--wait', source], patient);
   const hosts = lab.hosts.filter((host) => host !== source);
