@@ -51,7 +51,7 @@ export function whyNoRole(provider: Provider, claims: Claims): string {
     const groups = groupsOf(provider, claims)
       .slice(0, 10)
       .map((one) => quoted(one));
-    return `no rule of this cluster gives a role to your groups (${groups.join(', ') || 'none'}): ask an admin to see 'tsctl auth-rule create --help'`;
+    return `no rule of this cluster gives a role to your groups (${groups.join(', ') || 'none'}): ask an admin to add one with 'tsctl auth-rule create'`;
   }
   // As Entra ID does above 200 groups.
   return claimAt(claims, `_claim_names.${claim}`) === undefined
