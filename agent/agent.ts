@@ -111,6 +111,7 @@ export class Agent {
       },
       onExit: (task, state) => this.#usage?.exited(task, state),
       isReported: (taskId) => !this.#statuses.isWaiting(taskId),
+      onVolumesChanged: () => this.describeNow(),
       onForgotten: (taskId) => {
         this.#statuses.drop(taskId);
         this.#logs?.noteForgotten();
@@ -362,7 +363,9 @@ export class Agent {
   #describeNewVolumes(taskId: string): void {
     const isNew = ({ kind, source }: Mount): boolean =>
       kind === MountKind.VOLUME && !this.#description.volumes.includes(source);
-    if (writtenMountsOf(this.#reconciler.task(taskId)?.spec).some(isNew)) this.describeNow();
+    const { spec } = this.#reconciler.task(taskId) ?? {};
+    // The anonymous volumes of a standalone container have names.
+    if (spec?.standalone !== undefined || writtenMountsOf(spec).some(isNew)) this.describeNow();
   }
 
   /** Reports a change of the host without waiting for the next period. */

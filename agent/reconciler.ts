@@ -70,6 +70,7 @@ export interface ReconcilerOptions extends Basics {
   /** `status`: as the managers get it. */
   readonly onStatus: (taskId: string, status: TaskStatus, isAwaited: boolean) => void;
   readonly isReported: TaskHost['isReported'];
+  readonly onVolumesChanged?: () => void;
   readonly onForgotten: (taskId: string) => void;
 }
 
@@ -365,6 +366,8 @@ export class Reconciler {
       isPortBeingFreed: (taskId) => this.#isPortBeingFreed(taskId),
       busyMountOf: (task) => this.#busyMountOf(task),
       forget: (taskId) => this.#forget(taskId),
+      views: () => this.views(),
+      volumesChanged: () => this.#options.onVolumesChanged?.(),
       usesVolume: (id) => this.views().some((view) => isMounting(view, id)),
       relistSoon: (delayMs) => this.#scheduleRelist(delayMs),
       stepDone: (step, outcome, tookMs) => {

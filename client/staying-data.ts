@@ -18,7 +18,7 @@ export function stayingLines(task: Task, host: string): readonly string[] {
           : '';
       return `${name} leaves its data in ${isVolume ? 'local ' : ''}${mountText(mount)} behind on ${host}${advice}`;
     }),
-    ...(task.status?.imageVolumes ?? []).map(
+    ...(task.spec?.standalone ? [] : (task.status?.imageVolumes ?? [])).map(
       (path) =>
         `${name} loses its data in ${path}, a VOLUME of its image with nothing mounted on it`,
     ),

@@ -64,6 +64,15 @@ export {
   stableAfterMs,
 } from './restart-policy.ts';
 export type { RestartConfig } from './restart-policy.ts';
+export {
+  anonymousVolumeName,
+  anonymousVolumesOf,
+  containerIdOf,
+  isForCopying,
+  isStandalone,
+  isUnstartedContainer,
+  runLabel,
+} from './standalone.ts';
 export { toFields, toJson } from './json.ts';
 export { defaultRegistry, registryName } from './registry-name.ts';
 export { noIngressNodeText } from './ingress-label.ts';

@@ -56,6 +56,8 @@ interface Check {
   readonly mayRecover: boolean;
   /** It ends when it has passed. */
   readonly isStartup: boolean;
+  /** An unhealthy container keeps running, and may become healthy again. */
+  readonly isEndless: boolean;
   /** When the container was first seen running, by the host's clock. */
   readonly startedAtMs: number;
 }
@@ -104,13 +106,15 @@ export class HealthMonitor {
       const status = task[this.#kind].get(name) ?? startingHealth(this.#host.clock.now());
       const port = Number.parseInt(task.targets[0] ?? '') || portDefault;
       const { spec } = task.task;
+      const isEndless = spec?.standalone !== undefined;
       // A pod has its startup check for that.
       const mayRecover =
         this.#kind === 'health' &&
+        !isEndless &&
         spec?.containerRestart === undefined &&
         writtenMountsOf(spec).length > 0;
       const { startedAtMs } = health ?? status;
-      const common = { container, network: task.network, port, startedAtMs };
+      const common = { container, network: task.network, port, startedAtMs, isEndless };
       const checks = [
         startup && { ...common, plan: startup, mayRecover: false, isStartup: true },
         plan && { ...common, plan, mayRecover, isStartup: false },
@@ -173,7 +177,7 @@ export class HealthMonitor {
     const isOver = ({ state }: HealthStatus): boolean =>
       isStartup ? state !== HealthState.STARTING : state === HealthState.UNHEALTHY;
     try {
-      while (this.#kind === 'readiness' || !isOver(status)) {
+      while (this.#kind === 'readiness' || check.isEndless || !isOver(status)) {
         const ageMs = successes > 0 ? Infinity : clock.monotonic() - startedMs;
         await sleep(clock, pauseMs(plan, status, ageMs), signal);
         const isPaused = (): boolean => this.#host.isPaused(container.pid);

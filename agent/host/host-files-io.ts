@@ -115,6 +115,9 @@ export function hostFiles(
 
     exists: pathExists,
 
+    createDirectory: (path) =>
+      asRuntimeError(() => mkdir(path, { recursive: true, mode: 0o755 }).then(() => path)),
+
     isFile: async (path) => (await lstat(path).catch(() => undefined))?.isFile() === true,
 
     removePayloads: (taskId) =>

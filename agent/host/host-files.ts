@@ -57,6 +57,8 @@ export interface HostFiles {
   /** The directory of an anonymous volume; `removeTask` removes it. */
   anonymousVolume(taskId: string, key: string): Promise<string>;
   exists(path: string): Promise<boolean>;
+  /** With its parents. Returns `path`. */
+  createDirectory(path: string): Promise<string>;
   /** Whether a path on a local disk is a regular file, and not a link to one. */
   isFile(path: string): Promise<boolean>;
   /** Removes the secrets, configs and socket of a task. */

@@ -151,6 +151,12 @@ export interface ContainerPlan {
   readonly tty: boolean;
   /** Connected with `Programs.attach` instead of the log alone. */
   readonly isAttached: boolean;
+  /** Unless it is attached, reading from stdin blocks instead of ending. */
+  readonly hasOpenInput?: boolean;
+  /** Its changes to the image's files outlive it, and the next container with this key, `files-...`, has them. See `removeFiles`. */
+  readonly filesKey?: string | undefined;
+  /** It is never started, and `Programs` can read and write its files once it is created. */
+  readonly isForCopying?: boolean;
   readonly sysctls: Readonly<Record<string, string>>;
   readonly limits: Resources | undefined;
   readonly reservations: Resources | undefined;
@@ -284,6 +290,8 @@ export interface Runtime {
   exec(id: string, request: ExecRequest, signal: AbortSignal): Promise<ExecResult>;
   /** Kills the container if it is running, and removes it with its snapshot. The log stays until `removeLogs`. */
   remove(id: string, signal: AbortSignal): Promise<void>;
+  /** Removes what containers with this `filesKey` have left, if anything. */
+  removeFiles(key: string, signal: AbortSignal): Promise<void>;
   list(signal: AbortSignal): Promise<readonly ContainerState[]>;
   /** Undefined if the container has exited. */
   stats(container: Pick<ContainerState, 'id' | 'pid'>): ContainerStats | undefined;

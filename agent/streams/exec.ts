@@ -119,7 +119,8 @@ function firstContainer(view: TaskView | undefined): string {
 function runningContainer(view: TaskView | undefined, name: string): string {
   const all = view === undefined ? [] : containersOf(view.task);
   const ordered = [...all.filter((one) => !one.isInit), ...all.filter((one) => one.isInit)];
-  const isRunning = (one: string): boolean => view?.containers.get(one)?.phase === 'running';
+  const phase = view?.task.spec?.standalone?.isForCopying ? 'created' : 'running';
+  const isRunning = (one: string): boolean => view?.containers.get(one)?.phase === phase;
   const wanted = name || (view?.task.spec?.containerRestart && ordered[0]?.name);
   const found = ordered.find((one) => (!wanted || one.name === wanted) && isRunning(one.name));
   if (view !== undefined && found !== undefined) return containerId(view.task.id, found.name);

@@ -1,6 +1,7 @@
 /** Builds everything that the runtime needs from the spec, the image config and the prepared resources. Pure. */
 import { ClusterError, shortId } from '#lib';
 import type { ContainerSpec, Mount, Task } from '#proto';
+import { containerIdOf, isStandalone } from '#proto';
 import { MountKind, SecurityOptions, filesOf, isContent } from '#proto';
 import { healthLabels, healthPlan, readinessPlan } from '../health/health-plan.ts';
 import type { TaskFiles } from '../host/host-files.ts';
@@ -9,6 +10,7 @@ import { restartCountLabels, startAttemptLabels } from './container-labels.ts';
 import { stopPolicy, stopPolicyLabels } from './container-labels.ts';
 import { resourceEnv, resourceLabels } from './generic-resources.ts';
 import type { HeldResources } from './generic-resources.ts';
+import { filesKeyOf } from './standalone.ts';
 import { containerId, containersOf, specKeyOf, userOf } from './task-spec.ts';
 import type { TaskContainer } from './task-spec.ts';
 
@@ -31,6 +33,12 @@ export interface ContainerPlanInput {
   /** Named host resources allocated to the task. */
   readonly held: HeldResources;
 }
+
+/** Its process is never started, but the runtime looks for the program, which may be among the files to come. */
+const forCopying = {
+  ...{ isForCopying: true, args: ['/proc/self/exe'], sysctls: {} },
+  ...{ hasInit: false, tty: false, isAttached: false },
+} as const;
 
 /** INVALID_SPEC when there is nothing to run. */
 export function containerPlan(input: ContainerPlanInput): ContainerPlan {
@@ -63,6 +71,10 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     oomScoreAdj: spec.oomScoreAdj,
     tty: spec.tty,
     isAttached: spec.isAttached,
+    ...(task.spec?.standalone && {
+      filesKey: filesKeyOf(task),
+      hasOpenInput: task.spec.standalone.hasOpenInput,
+    }),
     sysctls: spec.sysctls,
     limits: resources?.limits,
     reservations: resources?.reservations,
@@ -70,14 +82,16 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     ...(specPath === undefined ? {} : { specPath }),
     networkNamespacePath: input.networkNamespacePath,
     labels: labelsOf(input),
+    ...(task.spec?.standalone?.isForCopying === true && forCopying),
   };
 }
 
 const orElse = (value: string, otherwise: string): string => (value === '' ? otherwise : value);
 
-/** The spec's hostname, else the task's short id. */
+/** The spec's hostname, else the short id of the task, or of its standalone container. */
 export function hostnameOf(task: Task): string {
-  return orElse(task.spec?.hostname ?? '', shortId(task.id));
+  const id = isStandalone(task.spec) ? containerIdOf(task.serviceId) : task.id;
+  return orElse(task.spec?.hostname ?? '', shortId(id));
 }
 
 /**

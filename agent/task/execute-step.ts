@@ -2,6 +2,7 @@
 import { ClusterError, messageOf } from '#lib';
 import type { ErrorCode } from '#lib';
 import { askingContainers, forbiddenOn, PublishMode, TaskState, dockerSocketsOf } from '#proto';
+import { anonymousVolumeName, isStandalone } from '#proto';
 import { fillValidTemplates, hasTemplates } from '#spec/template/task-templates';
 import type { TaskFacts } from '#spec/template/task-templates';
 import type { Task, TaskSpec } from '#proto';
@@ -16,6 +17,7 @@ import { restartsOf } from './container-restart.ts';
 import { contentOf, payloadFilesOf, withPayloadVariables } from './payload-files-of.ts';
 import type { VolumeNeed } from './container-plan.ts';
 import { postStartMs, runPostStart, runPreStop } from './run-hooks.ts';
+import { removeStandaloneFiles } from './standalone.ts';
 import { prepareStartMounts } from './start-mounts.ts';
 import type { HostStep } from './steps.ts';
 import { containerId, containersOf, factsOf, userOf } from './task-spec.ts';
@@ -127,6 +129,7 @@ export async function executeStep(
       }
     case 'clean':
       await releaseLogs(host, record);
+      await removeStandaloneFiles(host, record, signal);
       await host.files.removeTask(taskId);
       record.isCleaned = true;
   }
@@ -326,9 +329,15 @@ async function volumePath(
       return await host.files.mounts.scratch(task.id, { name: need.source, isInMemory, sizeBytes });
     }
     case 'anonymous':
+      if (isStandalone(task.spec))
+        return await host.files.volume(
+          anonymousVolumeName(task.serviceId, need.key.replace(/^[^/]*\//, '')),
+        );
       return await host.files.anonymousVolume(task.id, need.key);
     case 'bind':
       if (await host.files.exists(need.source)) return need.source;
+      if (task.spec?.standalone?.createdBinds.includes(need.mount?.target ?? ''))
+        return await host.files.createDirectory(need.source);
       throw new ClusterError(
         'INVALID_SPEC',
         `invalid bind mount source, source path not found: ${need.source}`,
@@ -385,6 +394,7 @@ async function create(
       spec.terminationMessagePath && (await host.files.prepareMessage(task.id, container.name)),
     held: record.held,
   });
+  if (plan.isForCopying === true) await prepareStartMounts(host, record, container.name);
   await host.containerCalls.run('normal', signal, () => host.runtime.create(plan, signal));
   signal.throwIfAborted();
   const { id, taskId, containerName, labels } = plan;

@@ -108,9 +108,10 @@ export function reportedStatus(status: TaskStatus): TaskStatus {
 
 /**
  * Whether a restarted task still runs although the managers had stored its end before they were lost. They do not wait
- * for it to stop before they start the next one, which may use the same files.
+ * for it to stop before they start the next one, which may use the same files. The tasks of a standalone container always do.
  */
-export const isOverdue = ({ status, isDropped, containers }: TaskView): boolean =>
-  (status.localRestarts?.count ?? 0) > containerRestartCount(status) &&
+export const isOverdue = ({ task, status, isDropped, containers }: TaskView): boolean =>
+  ((status.localRestarts?.count ?? 0) > containerRestartCount(status) ||
+    task.spec?.standalone !== undefined) &&
   (isFinal(status.state) || isDropped) &&
   containers.values().some(({ phase }) => phase === 'running' || phase === 'created');

@@ -6,7 +6,7 @@
  */
 import type { ErrorCode } from '#lib';
 import { ClusterError, messageOf } from '#lib';
-import { HealthState, TaskState } from '#proto';
+import { HealthState, TaskState, isStandalone } from '#proto';
 import { healthProblem } from '../health/health-text.ts';
 import type { ContainerState } from '../runtime/port.ts';
 import { startAttemptOf, startAttemptsMax } from './container-labels.ts';
@@ -229,7 +229,7 @@ function notListeningStep(view: TaskView, nowMs: number): Step | undefined {
 
 function unhealthyStep(view: TaskView, nowMs: number): Step | undefined {
   const health = [...view.health.values()].find(({ state }) => state === HealthState.UNHEALTHY);
-  if (health === undefined) return undefined;
+  if (health === undefined || isStandalone(view.task.spec)) return undefined;
   const closing = setPorts(view, false, true);
   if (closing !== undefined) return closing;
   const waiting = needsStopSignal(view) ? waitForWithdrawal(view, nowMs) : undefined;

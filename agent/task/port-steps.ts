@@ -113,6 +113,7 @@ export const hasOpenCheck = (
   state: ContainerState,
   kinds: readonly (CheckKind | 'startup')[] = ['startup', 'health', 'readiness'],
 ): boolean =>
+  view.task.spec?.standalone === undefined &&
   kinds.some(
     (kind) =>
       hasHealthCheck(state.labels, kind) &&

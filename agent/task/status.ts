@@ -1,5 +1,8 @@
 /** Builds task statuses. Pure. */
 import type { ContainerStatus, HealthStatus, TaskState, TaskStatus } from '#proto';
+import { hasHealthCheck } from '../health/health-plan.ts';
+import { startingHealth } from '../health/health-state.ts';
+import type { ContainerState } from '../runtime/port.ts';
 import {
   ContainerStatus as ContainerStatusMessage,
   TaskStatus as TaskStatusMessage,
@@ -65,12 +68,24 @@ export function isNews(known: TaskStatus | undefined, own: TaskStatus): boolean 
   );
 }
 
+/** A standalone container is RUNNING before its first check, and Compose gives up on one that shows no health. */
+function uncheckedHealth(
+  { task, status }: TaskView,
+  state: ContainerState | undefined,
+): HealthStatus | undefined {
+  const isDue =
+    task.spec?.standalone !== undefined &&
+    state?.phase === 'running' &&
+    hasHealthCheck(state.labels, 'health');
+  return isDue ? startingHealth(status.changedAtMs) : undefined;
+}
+
 /** From the runtime; for a container that no longer exists, the last known status. */
 function containerStatuses(view: TaskView): readonly ContainerStatus[] {
   return containersOf(view.task).flatMap(({ name }) => {
     const state = view.containers.get(name);
     const known = view.status.containers.find((status) => status.name === name);
-    const health = view.health.get(name);
+    const health = view.health.get(name) ?? uncheckedHealth(view, state);
     const readiness = view.readiness.get(name);
     if (state === undefined) return known === undefined ? [] : [{ ...known, pid: 0 }];
     return [

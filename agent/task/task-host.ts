@@ -51,6 +51,14 @@ export interface TaskHost extends HealthHost {
   /** Variables such as NAME_SERVICE_HOST, if the task asks for them. */
   serviceLinksOf(task: Task): ReadonlyMap<string, string>;
   usesVolume(volumeId: string): boolean;
+  /** All tasks of this node. */
+  views(): readonly {
+    readonly task: Task;
+    readonly isDropped: boolean;
+    readonly containers: ReadonlyMap<string, unknown>;
+  }[];
+  /** A local volume was removed. */
+  volumesChanged(): void;
   /** The task's ports that traffic is routed to, e.g. `80/tcp`. */
   targetsOf(task: Task): readonly string[];
   routedPortsOf(task: Task): readonly number[];

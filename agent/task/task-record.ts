@@ -1,5 +1,6 @@
 /** What the agent knows about one task: `TaskView` to read, `TaskRecord` for its controller to write. */
 import type { HealthStatus, Task, TaskSpec, TaskStatus } from '#proto';
+import { isStandalone } from '#proto';
 import { MountKind, TaskState, TaskStatus as TaskStatusMessage } from '#proto';
 import type { HostFiles, TaskFiles } from '../host/host-files.ts';
 import type { NetworkAttachment } from '../runtime/network-port.ts';
@@ -196,6 +197,8 @@ export class TaskRecord implements TaskView {
   }
 
   get targets(): readonly string[] {
+    // As in Docker, nothing waits for a standalone container to listen.
+    if (isStandalone(this.task.spec)) return [];
     return this.network?.namespacePath === '' ? [] : this.#host.targetsOf(this.task);
   }
 
@@ -282,8 +285,10 @@ export class TaskRecord implements TaskView {
 
 const phaseOrder = { created: 0, running: 1, exited: 2, lost: 2 } as const;
 
-/** Images of tasks that are running or about to; a finished task no longer needs its images. */
+/** Images of tasks that are running or about to; a finished task no longer needs its images, unless it can be started again. */
 export function imagesInUse(tasks: readonly TaskView[]): readonly string[] {
-  const unfinished = tasks.filter(({ status }) => !isFinal(status.state));
+  const unfinished = tasks.filter(
+    ({ task, status }) => !isFinal(status.state) || isStandalone(task.spec),
+  );
   return unfinished.flatMap(({ task }) => containersOf(task).map(({ spec }) => spec.image));
 }

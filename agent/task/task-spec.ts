@@ -83,6 +83,7 @@ export type Goal = 'prepare' | 'run' | 'stop';
 
 export function goalOf(task: Task): Goal {
   if (task.desiredState > TaskState.COMPLETE) return 'stop';
+  if (task.spec?.standalone?.isForCopying === true) return 'prepare';
   return task.desiredState > TaskState.READY ? 'run' : 'prepare';
 }
 

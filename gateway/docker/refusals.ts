@@ -32,21 +32,11 @@ const refused: readonly (readonly [what: string, instead: string, ...routes: str
   ],
   [
     'pausing containers',
-    "use 'docker service scale SERVICE=0'",
+    "use 'docker stop', or 'docker service scale SERVICE=0'",
     'POST /containers/{ref}/pause',
     'POST /containers/{ref}/unpause',
   ],
-  [
-    'changing a container',
-    update,
-    'POST /containers/{ref}/update',
-    'POST /containers/{ref}/rename',
-  ],
-  [
-    'restarting a container',
-    "use 'docker service update --force'",
-    'POST /containers/{ref}/restart',
-  ],
+  ['changing a container', update, 'POST /containers/{ref}/update'],
   ['attaching over a WebSocket', "use 'docker attach'", 'GET /containers/{ref}/attach/ws'],
   [
     'changing the networks of a container',

@@ -1,5 +1,6 @@
 /** All routes. The first that matches is used. */
 import { containerRoutes } from './containers/routes.ts';
+import { Attachments } from './containers/sessions.ts';
 import type { Routes } from './http/route.ts';
 import { imageRoutes } from './images/images.ts';
 import { transferRoutes } from './images/transfers.ts';
@@ -19,10 +20,10 @@ import { eventRoutes } from './system/events.ts';
 import { systemRoutes } from './system/system.ts';
 
 /** Called once for each server. */
-export const allRoutes = (): readonly Routes[] => [
+export const allRoutes = (attachments = new Attachments()): readonly Routes[] => [
   systemRoutes,
   diskUsageRoutes,
-  eventRoutes,
+  eventRoutes(attachments),
   membershipRoutes,
   swarmRoutes,
   nodeRoutes,
@@ -36,7 +37,7 @@ export const allRoutes = (): readonly Routes[] => [
   distributionRoutes,
 
   // Containers and images.
-  containerRoutes(),
+  containerRoutes(attachments),
   transferRoutes,
   imageRoutes,
 

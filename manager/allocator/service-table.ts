@@ -1,4 +1,4 @@
-import { DnsNameKind, ServiceEndpoint } from '#proto';
+import { DnsNameKind, ServiceEndpoint, isUnstartedContainer } from '#proto';
 import type { NameAddress, NetworkAddress, PortConfig, Service } from '#proto';
 import { publishedPortsOf } from '../store/network-keys.ts';
 import {
@@ -11,6 +11,9 @@ import type { NetworkTable } from './network-table.ts';
 import type { Owner } from './network-address-pool.ts';
 import { choosePorts, PublishedPorts } from './published-ports.ts';
 import { SlotAddresses } from './slot-addresses.ts';
+
+const reservingAttachmentsOf = (spec: Service['spec']) =>
+  isUnstartedContainer(spec) ? [] : attachmentsOf(spec?.task);
 
 /** Number of a service's tasks per network. */
 type LiveTasks = Map<string, number>;
@@ -75,7 +78,7 @@ export class ServiceTable {
   reserveOn(networkId: string): void {
     const pool = this.#networks.pool(networkId);
     for (const service of this.#services.values())
-      for (const one of attachmentsOf(service.spec?.task))
+      for (const one of reservingAttachmentsOf(service.spec))
         if (one.network === networkId)
           for (const address of one.addresses) pool?.reserve(address, service.id, true);
   }
@@ -146,15 +149,15 @@ export class ServiceTable {
   }
 
   #reserve({ id, spec }: Service): void {
-    for (const { network, addresses } of attachmentsOf(spec?.task))
+    for (const { network, addresses } of reservingAttachmentsOf(spec))
       for (const address of addresses) this.#networks.pool(network)?.reserve(address, id, true);
   }
 
   /** Ends reservations the service no longer needs. */
   #unreserve(old: Service | undefined, now: Service | undefined): readonly Owner[] {
     if (old === undefined) return [];
-    const kept = attachmentsOf(now?.spec?.task);
-    return attachmentsOf(old.spec?.task).flatMap(({ network, addresses }) => {
+    const kept = reservingAttachmentsOf(now?.spec);
+    return reservingAttachmentsOf(old.spec).flatMap(({ network, addresses }) => {
       const still = kept.find((one) => one.network === network)?.addresses ?? [];
       return addresses
         .filter((address) => !still.includes(address))

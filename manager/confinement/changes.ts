@@ -143,7 +143,7 @@ function checkSpec(
 ): void {
   const stack = stackOf(spec);
   const known = stackOf(before) === stack ? before : undefined;
-  if (known === undefined) checkName(scope, object, spec);
+  if (known?.name !== spec.name) checkName(scope, object, spec);
   requireSocketRights(scope, spec, 'deploying it');
   const uses = usesOf(ServiceSpec, spec);
   scope.require(stack, object, needsOf(scope, spec, uses));

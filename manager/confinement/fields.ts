@@ -209,7 +209,8 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(proto.ReplicatedJobMode, '', {}, 'completions maxConcurrent'),
   fields(proto.GlobalMode, ''),
   fields(proto.GlobalJobMode, ''),
-  fields(proto.JobConfig, 'backoffLimit deadlineMs ttlMs'),
+  fields(proto.JobConfig, 'backoffLimit deadlineMs ttlMs isRestartDisabled'),
+  fields(proto.Standalone, 'hasOpenInput removesVolumes createdBinds isForCopying'),
   fields(
     proto.JobSchedule,
     'cron timezone concurrency startingDeadlineMs isSuspended completedRunsKept failedRunsKept',

@@ -1,5 +1,5 @@
 /** Builds the objects published to agents for a network from objects of the store. Pure. */
-import { parseIpAddress } from '#lib';
+import { parseIpAddress, shortId } from '#lib';
 import {
   Endpoint,
   EndpointMode,
@@ -8,7 +8,7 @@ import {
   NetworkHost,
   NetworkService,
 } from '#proto';
-import { NodeState, PublishMode, TaskState } from '#proto';
+import { NodeState, PublishMode, TaskState, containerIdOf } from '#proto';
 import type { MessageCodec, Node, Route, Service, Task } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { isRunning, stateOf } from '../tasks/task-state.ts';
@@ -147,6 +147,12 @@ function allowedIds(service: Service, tx: ReadTransaction): readonly string[] {
   return [...new Set(ids.filter((id) => id !== undefined))];
 }
 
+/** As in Docker, a standalone container is also found by its short id and its host name. */
+function hostNamesOf({ id, spec }: Service): readonly string[] {
+  if (spec?.task?.standalone === undefined) return [];
+  return [shortId(containerIdOf(id)), spec.task.hostname].filter(Boolean);
+}
+
 /** The service as published on the network. */
 export function serviceOn(
   networkId: string,
@@ -166,7 +172,7 @@ export function serviceOn(
     mode: service.spec?.endpoint?.mode ?? EndpointMode.VIP,
     address: own?.address ?? '',
     addressV6: own?.addressV6 ?? '',
-    aliases: attachment?.aliases ?? [],
+    aliases: attachment === undefined ? [] : [...attachment.aliases, ...hostNamesOf(service)],
     ports: isIngress ? ingressPorts(service) : [],
     routedPorts: isIngress ? routedPortsOf(tx, service) : [],
     sessionAffinitySeconds: service.spec?.endpoint?.sessionAffinitySeconds ?? 0,

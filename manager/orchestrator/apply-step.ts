@@ -1,5 +1,5 @@
 /** Writes a planned step after rechecking its preconditions. */
-import { Availability, NodeState, TaskState } from '#proto';
+import { Availability, NodeState } from '#proto';
 import type { Service } from '#proto';
 import { reviseService } from '../objects/revisions.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
@@ -7,6 +7,7 @@ import { isActive } from './job-runs.ts';
 import type { Change, Step } from './plan.ts';
 import { withoutSecondRun } from './run-once.ts';
 import { isHalted } from '../tasks/halted.ts';
+import { isCompletion } from '../tasks/standalone.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { isStopped, isWanted, statusWith } from '../tasks/task-state.ts';
 import { withoutTakenRoutes } from '../ingress/restored-routes.ts';
@@ -36,9 +37,9 @@ function isJobUnchanged(tx: ReadTransaction, { jobStatus }: Service, change: Cha
     return change.jobBefore === undefined || isSame(jobStatus, change.jobBefore);
   if (change.kind !== 'create' || change.task.jobRun === 0) return true;
   const run = jobStatus?.runs.find(({ number }) => number === change.task.jobRun);
-  const isCompleted = (change.earlier ?? []).some(
-    ({ id }) => tx.get('task', id)?.status?.state === TaskState.COMPLETE,
-  );
+  const isCompleted = (change.earlier ?? [])
+    .flatMap(({ id }) => tx.get('task', id) ?? [])
+    .some(isCompletion);
   return run !== undefined && isActive(run) && !isCompleted;
 }
 

@@ -1,5 +1,5 @@
 /** Which slots of a run are done, in progress or still to be created. */
-import { NodeState, RestartCondition, TaskState, containerRestartCount } from '#proto';
+import { NodeState, RestartCondition, containerRestartCount } from '#proto';
 import type { JobRun, Node, Service, Task } from '#proto';
 import { divideGlobal, isExpectedOn } from './global.ts';
 import { remainingConcurrency, shareConcurrency } from './job-concurrency.ts';
@@ -7,7 +7,8 @@ import type { PlanContext } from './plan.ts';
 import { replicasOf } from '../tasks/service-config.ts';
 import { isFilled, membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
-import { isEndedByItself, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
+import { isCompletion } from '../tasks/standalone.ts';
+import { isEndedByItself, isStopped, isWanted } from '../tasks/task-state.ts';
 
 /** Where a task can be created, as for `newTask`. */
 export type SlotPosition = Pick<Slot, 'number' | 'nodeId'>;
@@ -29,9 +30,7 @@ export interface RunSlots {
   readonly isWaiting: boolean;
 }
 
-const isComplete = (task: Task): boolean => stateOf(task) === TaskState.COMPLETE;
-
-export const isFailed = (task: Task): boolean => isEndedByItself(task) && !isComplete(task);
+export const isFailed = (task: Task): boolean => isEndedByItself(task) && !isCompletion(task);
 
 /** Failed tasks and restarted containers of the slot in its run. The newest task records the number of earlier failures. */
 export function failuresOf(slot: Slot): number {
@@ -53,7 +52,9 @@ class Sorted<T> {
   add(slot: Slot, one: T): void {
     this.failures += failuresOf(slot);
     const isSingle = slot.tasks.length === 1;
-    const isDone = isSingle ? isComplete(slot.tasks[0] as Task) : membersOf(slot).some(isComplete);
+    const isDone = isSingle
+      ? isCompletion(slot.tasks[0] as Task)
+      : membersOf(slot).some(isCompletion);
     if (isDone) this.completed++;
     else this.open.push(one);
     if (isDone && !isSingle) this.repeated.push(slot);

@@ -4,7 +4,7 @@
  */
 import { shortId } from '#lib';
 import type { Ms } from '#lib';
-import { JobRunState, JobStatus, TaskState, containerRestartCount } from '#proto';
+import { JobRunState, JobStatus, TaskState, containerRestartCount, isStandalone } from '#proto';
 import type { ContainerSpec, JobRun, Service, Task } from '#proto';
 import { limitOf, remainingConcurrency } from './job-concurrency.ts';
 import { divideCompletions, divideNodes, failuresOf, isFailed, slotsByRun } from './job-slots.ts';
@@ -22,6 +22,7 @@ import { pastTime } from '../tasks/past-time.ts';
 import { isGlobal, replicasOf, restartConfigOf } from '../tasks/service-config.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
+import { keptTasksOf, onNodeOf, withoutResources } from '../tasks/standalone.ts';
 import { changedAtMs, crashStreakOf, isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 
 /** Failed tasks of an earlier run stay this long, so that their logs can be read after a rollback has begun the next run. */
@@ -40,6 +41,8 @@ interface RunPlan {
 interface RunQuota extends SlotQuota {
   /** How many tasks of the run may run at once. */
   readonly room: number;
+  /** Of a standalone container: a task on the node that has its files. */
+  readonly holder: Task | undefined;
 }
 
 export function planJob(
@@ -50,7 +53,14 @@ export function planJob(
 ): ServicePlan {
   const before = service.jobStatus ?? JobStatus.create();
   const { known, forgotten } = slotsByRun(slots.values(), before.runs);
-  const keptUntilMs = (slot: Slot): Ms => logsUntilMs(slot, context.nowMs);
+  const kept = isStandalone(service.spec?.task)
+    ? keptTasksOf(service, [...slots.values()].flatMap(membersOf))
+    : [];
+  const [holder] = kept;
+  const keptUntilMs = (slot: Slot): Ms =>
+    kept.some((task) => slot.tasks.includes(task)) ? never : logsUntilMs(slot, context.nowMs);
+  // They are not removed, but must make way for the next run.
+  const held = forgotten.filter((slot) => keptUntilMs(slot) === never);
   const removals = removalSteps(
     service.id,
     forgotten.filter((slot) => keptUntilMs(slot) <= context.nowMs),
@@ -69,7 +79,7 @@ export function planJob(
   const plans: RunPlan[] = [];
   let { slotsMax } = quota;
   for (const run of before.runs) {
-    const plan = planRun(context, service, run, slotsOf(run), { ...quota, slotsMax, room });
+    const plan = planRun(context, service, run, slotsOf(run), { ...quota, slotsMax, room, holder });
     slotsMax -= plan.steps.length;
     plans.push(plan);
   }
@@ -80,6 +90,7 @@ export function planJob(
   return {
     steps: [
       ...removals,
+      ...stopAll(service, held, 'the container is started again'),
       ...plans.flatMap(({ steps }) => steps),
       ...(isChanged ? [stepOf(service, [{ kind: 'service', set, jobBefore: before }])] : []),
     ],
@@ -166,6 +177,9 @@ function endOf(
   const isComplete = !isBusy && !isWaiting && (completed > 0 || !isGlobal(service));
   if (isComplete) return { state: JobRunState.COMPLETE, completed, message: '' };
   const failed = (message: string) => ({ state: JobRunState.FAILED, completed, message });
+  const isLast = service.spec?.job?.isRestartDisabled === true;
+  if (isLast && !open.some(({ slot }) => membersOf(slot).some(hasProcess)))
+    return { state: JobRunState.COMPLETE, completed, message: '' };
   for (const { slot } of open) {
     const lost = lostTask(service, slot);
     if (lost !== undefined) return failed(`${describe(lost)}, and it is not restarted`);
@@ -194,6 +208,8 @@ function endOf(
     : undefined;
 }
 
+const hasProcess = (task: Task): boolean => stateOf(task) >= TaskState.STARTING && !isStopped(task);
+
 /** The last task of a slot, if the restart policy allows no replacement. */
 function lostTask(service: Service, slot: Slot): Task | undefined {
   const members = membersOf(slot);
@@ -213,7 +229,7 @@ function planTasks(
   service: Service,
   run: JobRun,
   divided: RunSlots,
-  quota: SlotQuota,
+  quota: RunQuota,
 ): Omit<RunPlan, 'run'> {
   const { open, missing } = divided;
   const steps = stopUnneeded(service, divided);
@@ -223,7 +239,7 @@ function planTasks(
     const plan = planSlot(context, service, slot, mayCreate);
     const { recheckAtMs: atMs, isForBudget } = plan;
     if (atMs < never) slotRechecks.push({ key: slot.key, atMs, isForBudget });
-    const changes = plan.changes.map((change) => ofRun(run, change, slot));
+    const changes = plan.changes.map((change) => ofRun(run, change, quota, slot));
     if (changes.length > 0) steps.push(stepOf(service, changes));
   }
   const opened = openSlots(context, service, missing, quota);
@@ -231,7 +247,7 @@ function planTasks(
     steps.push(
       stepOf(
         service,
-        changes.map((change) => ofRun(run, change)),
+        changes.map((change) => ofRun(run, change, quota)),
       ),
     );
   return { steps, slotRechecks, isUnfinished: opened.length < missing.length };
@@ -259,7 +275,12 @@ function withJobEnv(task: Task): Task {
 }
 
 /** The change for a task that belongs to a run and is meant to complete. `slot`: unset if it is new. */
-function ofRun({ number: jobRun }: JobRun, change: Change, slot?: Slot): Change {
+function ofRun(
+  { number: jobRun }: JobRun,
+  change: Change,
+  { holder }: RunQuota,
+  slot?: Slot,
+): Change {
   const complete = (state: TaskState): TaskState =>
     state === TaskState.RUNNING ? TaskState.COMPLETE : state;
   if (change.kind === 'desire') return { ...change, state: complete(change.state) };
@@ -267,7 +288,11 @@ function ofRun({ number: jobRun }: JobRun, change: Change, slot?: Slot): Change 
   const jobFailures = slot === undefined ? 0 : failuresOf(slot);
   const desiredState = complete(change.task.desiredState);
   const task = withJobEnv({ ...change.task, jobRun, jobFailures, desiredState });
-  return { kind: 'create', task, earlier: slot?.tasks ?? [] };
+  return {
+    kind: 'create',
+    task: withoutResources(onNodeOf(holder, task)),
+    earlier: slot?.tasks ?? [],
+  };
 }
 
 function stopUnneeded(service: Service, { left, repeated }: RunSlots): Step[] {

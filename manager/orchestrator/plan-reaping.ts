@@ -6,6 +6,7 @@ import { unreachableDeadlineMs } from '#scheduler';
 import { firstFailureOf } from './restart.ts';
 import { tolerationsOf } from '../tasks/service-config.ts';
 import { bySuccession, isLaterHolder } from '../tasks/slot.ts';
+import { filesHolderOf, isCompletion, isIrreplaceable } from '../tasks/standalone.ts';
 import { isStopped, isWanted, stateOf } from '../tasks/task-state.ts';
 
 /** Default number of tasks kept per slot. */
@@ -45,14 +46,11 @@ export function orphanAtMs(
   if (on === undefined) return 0;
   if (on.status?.state !== NodeState.DOWN) return Infinity;
   const givenUpAtMs = on.status.changedAtMs + orphanAfterMs;
+  if (isIrreplaceable(task)) return Infinity;
   if (!isWanted(task)) return givenUpAtMs;
   const staysUntilMs = unreachableDeadlineMs(on, task, tolerationsOf(service?.spec?.task));
   return Math.max(givenUpAtMs, staysUntilMs ?? -Infinity);
 }
-
-/** A completed job task is kept as long as its run is: it records that the slot has completed. */
-const isCompletion = (task: Task): boolean =>
-  task.jobRun > 0 && stateOf(task) === TaskState.COMPLETE;
 
 export interface SlotReaping {
   readonly tasks: readonly Task[];
@@ -92,9 +90,11 @@ function planHistory(input: SlotReaping): readonly Task[] {
   const members = tasks.filter((task) => task.desiredState < TaskState.REMOVE);
   if (members.length <= 1) return removable;
   const sorted = members.toSorted(bySuccession);
+  const holder = filesHolderOf(members);
+  // A completed job task is kept as long as its run is: it records that the slot has completed.
   const past = sorted
     .slice(0, -1)
-    .filter((task) => isStopped(task) && !isWanted(task) && !isCompletion(task));
+    .filter((task) => isStopped(task) && !isWanted(task) && !isCompletion(task) && task !== holder);
   // As in Swarm, the newest task counts, running or not.
   const keep = Math.max(0, historyLimit - 1);
   if (past.length <= keep) return removable;

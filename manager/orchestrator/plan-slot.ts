@@ -13,6 +13,7 @@ import { pastTime } from '../tasks/past-time.ts';
 import { isGlobal, restartConfigOf, tolerationsOf } from '../tasks/service-config.ts';
 import { membersOf } from '../tasks/slot.ts';
 import type { Slot } from '../tasks/slot.ts';
+import { isIrreplaceable } from '../tasks/standalone.ts';
 import {
   createdAtMs,
   isEndedByItself,
@@ -73,7 +74,7 @@ function judgeDownNode(
   const isDrained = node.spec?.availability === Availability.DRAIN;
   const staysUntilMs =
     unreachableDeadlineMs(node, task, tolerationsOf(service.spec?.task)) ??
-    (isGlobal(service) && !isDrained ? Infinity : -Infinity);
+    ((isGlobal(service) || isIrreplaceable(task)) && !isDrained ? Infinity : -Infinity);
   const isOverAtMs = context.nowMs + leaseLeftMs(context, node, task);
   const atMs = Math.max(context.replaceAtMs(node), staysUntilMs, isOverAtMs);
   if (atMs > context.nowMs) return { kind: 'later', recheckAtMs: atMs, isForBudget: false };

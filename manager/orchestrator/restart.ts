@@ -12,6 +12,8 @@ import { changedAtMs, createdAtMs, isEndedByItself, stateOf } from '../tasks/tas
 
 /** Random share of a delay, so that tasks that failed together do not restart together. */
 const jitter = 0.1;
+/** As in Docker. */
+const standaloneStableMs: Ms = 10_000;
 
 export type RestartDecision =
   /** No new task until the service changes. */
@@ -34,6 +36,7 @@ function wasStable(task: Task, config: RestartConfig): boolean {
   // It started, but no health check has passed.
   if (!task.status?.runningAtMs) return false;
   const ranMs = changedAtMs(task) - ranSinceMs(task);
+  if (task.spec?.standalone !== undefined) return ranMs >= standaloneStableMs;
   return ranMs >= stableAfterMs(config, task.restartCount);
 }
 

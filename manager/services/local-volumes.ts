@@ -10,6 +10,7 @@ import {
   mountsLocalVolume,
   nodeNotReady,
 } from '#proto';
+import { anonymousVolumesOf } from '#proto';
 import { fillValidTemplates } from '#spec/template/task-templates';
 import type { ContainerSpec, Mount, Node, Service, ServiceSpec, Task, TaskSpec } from '#proto';
 import { findNode, findVolume } from '../objects/refs.ts';
@@ -43,7 +44,10 @@ function specOnNode(
 
 function usersOn(tx: ReadTransaction, node: Node, name: string): readonly Task[] {
   return [...tx.tasksOfNode(node.id)].filter(
-    (task) => isOnNode(task) && mountsLocalVolume(specOnNode(task, node), name),
+    (task) =>
+      isOnNode(task) &&
+      (mountsLocalVolume(specOnNode(task, node), name) ||
+        [...anonymousVolumesOf(task).values()].includes(name)),
   );
 }
 

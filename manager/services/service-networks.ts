@@ -1,6 +1,6 @@
 /** Conflicts of a service with others: networks, addresses, ports and routes that are in use. */
 import { ClusterError, parseCidr } from '#lib';
-import { NodeState, PublishMode } from '#proto';
+import { NodeState, PublishMode, isUnstartedContainer } from '#proto';
 import type { Network, PortConfig, ServiceSpec } from '#proto';
 import { arePortsInConflict, invalid, isNodeNetwork, isUsable } from '#spec/validation';
 import {
@@ -76,7 +76,7 @@ export function requireNoServiceConflict(tx: ReadTransaction, id: string, spec: 
   for (const { network, addresses } of spec.task?.networks ?? []) {
     const found = tx.get('network', network);
     if (found === undefined) continue;
-    for (const address of addresses) requireAddressFree(tx, id, found, address);
+    for (const address of addresses) requireAddressFree(tx, id, found, address, spec);
   }
   for (const port of spec.endpoint?.ports ?? [])
     if (port.publishedPort !== 0) requirePortFree(tx, id, port);
@@ -124,6 +124,7 @@ function requireAddressFree(
   serviceId: string,
   network: Network,
   address: string,
+  spec: ServiceSpec,
 ): void {
   const field = 'spec.task.networks';
   const name = network.spec?.name ?? network.id;
@@ -137,6 +138,7 @@ function requireAddressFree(
       field,
       `--network ip ${address} is not a usable address in ${subnets.join(', ')} of network ${name}`,
     );
+  if (isUnstartedContainer(spec)) return;
   const owner = ownerOf(tx, serviceId, network, address);
   if (owner === undefined) return;
   throw new ClusterError(

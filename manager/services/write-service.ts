@@ -1,7 +1,7 @@
 /** Writes a created or updated service, on its own or as part of a stack. */
 import { ClusterError, assert } from '#lib';
 import type { Ms } from '#lib';
-import { DependencyStatus, Service, ServiceSpec } from '#proto';
+import { DependencyStatus, Service, ServiceSpec, isStandalone, isUnstartedContainer } from '#proto';
 import type { ContainerSpec, FileReference, ImageDigest, TaskSpec, UpdateStatus } from '#proto';
 import { stackLabel } from '#scheduler';
 import { requireDistinctTargets } from '#spec/validation';
@@ -98,12 +98,24 @@ function modeOf(spec: ServiceSpec): string {
 
 export const isSameMode = (a: ServiceSpec, b: ServiceSpec): boolean => modeOf(a) === modeOf(b);
 
+/** The files of a standalone container are changes to its image. */
+function requireSameFiles({ name, task: before }: ServiceSpec, { task }: ServiceSpec): void {
+  const isSameImage = before?.containers[0]?.image === task?.containers[0]?.image;
+  if (isSameImage && isStandalone(before) === isStandalone(task)) return;
+  throw new ClusterError(
+    'FAILED_PRECONDITION',
+    `the update would replace the files of container ${name}: use 'docker rm' and 'docker run'`,
+  );
+}
+
 /** Resolves a validated spec as the new spec of an existing service. */
 export function specAfter(tx: ReadTransaction, current: Service, given: ServiceSpec): ServiceSpec {
   const old = current.spec;
   assert(old !== undefined, 'a stored service has a spec');
   const spec = keepCredentials(resolveReferences(tx, given, old), old);
-  if (spec.name !== old.name)
+  if (isStandalone(old.task) || isStandalone(spec.task)) requireSameFiles(old, spec);
+  if (spec.name !== old.name && isStandalone(old.task)) requireNameFree(tx, spec.name);
+  else if (spec.name !== old.name)
     throw new ClusterError(
       'UNIMPLEMENTED',
       `renaming services is not supported: ${old.name} cannot become ${spec.name.slice(0, 63)};` +
@@ -149,7 +161,12 @@ export function serviceAfter(current: Service, change: ServiceChange): Service {
   const { spec, imageDigests, nowMs, rollback } = change;
   const next = withSpec(current, spec, imageDigests, rollback);
   if (rollback !== undefined && isUnscheduledJob(spec)) return withoutRun(next, current, nowMs);
-  return isJobSpec(spec) ? withJobStatus(next, current, nowMs) : next;
+  // `docker rename` and `stop` do not start it.
+  const isSameRun =
+    isStandalone(spec.task) &&
+    next.specVersion === current.specVersion &&
+    isUnstartedContainer(spec) === isUnstartedContainer(current.spec);
+  return isJobSpec(spec) && !isSameRun ? withJobStatus(next, current, nowMs) : next;
 }
 
 /** The spec with `forceUpdate` incremented, so that an update replaces all tasks. */

@@ -1,5 +1,5 @@
 /** Index keys of services and tasks by their networks, addresses and ports. */
-import { TaskState } from '#proto';
+import { TaskState, isUnstartedContainer } from '#proto';
 import { DnsNameKind } from '#proto';
 import type { NetworkAddress, ServiceEndpoint, PortConfig, Protocol, Service, Task } from '#proto';
 
@@ -70,7 +70,7 @@ export function namedNetworksOfService({ spec }: Pick<Service, 'spec'>): readonl
 
 /** `addressKey` of its virtual addresses and of the fixed addresses reserved for its tasks. */
 export function addressesOfService(service: Service): readonly string[] {
-  const requested = service.spec?.task?.networks ?? [];
+  const requested = isUnstartedContainer(service.spec) ? [] : (service.spec?.task?.networks ?? []);
   const given = virtualAddressesOf(service.endpoint);
   if (requested.length + given.length === 0) return none;
   return [

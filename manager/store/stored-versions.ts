@@ -46,6 +46,8 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'HealthCheck.usesTaskAddress': 6,
   'HttpHealthTest.followsRedirects': 6,
   'Mount.isOpenToAll': 6,
+  'TaskSpec.standalone': 6,
+  'JobConfig.isRestartDisabled': 6,
   'ServiceSpec.replicatedJob': 1,
   'ServiceSpec.globalJob': 1,
   'ServiceSpec.job': 1,

@@ -22,7 +22,8 @@ export const isUnscheduledJob = (spec: ServiceSpec | undefined): boolean =>
 
 /** Failed tasks that a run of `tasks` slots tolerates. */
 export function backoffLimitOf({ spec }: Service, tasks: number): number {
-  return spec?.job?.backoffLimit ?? Math.max(backoffLimitDefault, tasks);
+  const usual = spec?.task?.standalone ? Infinity : Math.max(backoffLimitDefault, tasks);
+  return spec?.job?.backoffLimit ?? usual;
 }
 
 /** Infinity = no limit. */

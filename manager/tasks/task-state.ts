@@ -26,7 +26,8 @@ export function isWanted(task: Task): boolean {
 }
 
 /** Too many health checks of a container have failed: its node is stopping the task. */
-function isUnhealthy({ status }: Task): boolean {
+function isUnhealthy({ spec, status }: Task): boolean {
+  if (spec?.standalone !== undefined) return false;
   return status?.containers.some(({ health }) => health?.state === HealthState.UNHEALTHY) === true;
 }
 

@@ -25489,6 +25489,7 @@ export interface JobConfig {
   readonly deadlineMs: number;
   readonly ttlMs?: number | undefined;
   readonly schedule?: JobSchedule | undefined;
+  readonly isRestartDisabled?: boolean | undefined;
 }
 export const JobConfig: MessageCodec<JobConfig> = {
   typeName: 'tessera.v1.JobConfig',
@@ -25497,6 +25498,7 @@ export const JobConfig: MessageCodec<JobConfig> = {
     { name: 'deadlineMs', number: 2, type: 'uint64', shape: 'one' },
     { name: 'ttlMs', number: 3, type: 'uint64', shape: 'one' },
     { name: 'schedule', number: 4, type: 'object', shape: 'one', message: (): MessageCodec<never> => JobSchedule as MessageCodec<never> },
+    { name: 'isRestartDisabled', number: 460, type: 'bool', shape: 'one' },
   ],
   create(init) {
     return { deadlineMs: 0, ...init };
@@ -25506,6 +25508,7 @@ export const JobConfig: MessageCodec<JobConfig> = {
     if (m.deadlineMs !== 0) w.uint32(16).uint64(safe(m.deadlineMs, 'deadlineMs'));
     if (m.ttlMs !== undefined) w.uint32(24).uint64(safe(m.ttlMs, 'ttlMs'));
     if (m.schedule !== undefined) JobSchedule.write(m.schedule, w.uint32(34).fork()).ldelim();
+    if (m.isRestartDisabled !== undefined) w.uint32(3680).bool(m.isRestartDisabled);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25529,6 +25532,9 @@ export const JobConfig: MessageCodec<JobConfig> = {
           break;
         case 4:
           m.schedule = JobSchedule.read(r, r.uint32() + r.pos);
+          break;
+        case 460:
+          m.isRestartDisabled = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26299,6 +26305,7 @@ export interface TaskSpec {
   readonly domainName: string;
   readonly containerRestart?: RestartPolicy | undefined;
   readonly hasServiceLinks: boolean;
+  readonly standalone?: Standalone | undefined;
 }
 export const TaskSpec: MessageCodec<TaskSpec> = {
   typeName: 'tessera.v1.TaskSpec',
@@ -26319,6 +26326,7 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     { name: 'domainName', number: 330, type: 'string', shape: 'one' },
     { name: 'containerRestart', number: 640, type: 'object', shape: 'one', message: (): MessageCodec<never> => RestartPolicy as MessageCodec<never> },
     { name: 'hasServiceLinks', number: 331, type: 'bool', shape: 'one' },
+    { name: 'standalone', number: 460, type: 'object', shape: 'one', message: (): MessageCodec<never> => Standalone as MessageCodec<never> },
   ],
   create(init) {
     return { containers: [], initContainers: [], forceUpdate: 0, hostname: '', networks: [], hosts: [], isAtMostOne: false, isPidShared: false, domainName: '', hasServiceLinks: false, ...init };
@@ -26340,6 +26348,7 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
     if (m.domainName !== '') w.uint32(2642).string(m.domainName);
     if (m.containerRestart !== undefined) RestartPolicy.write(m.containerRestart, w.uint32(5122).fork()).ldelim();
     if (m.hasServiceLinks !== false) w.uint32(2648).bool(m.hasServiceLinks);
+    if (m.standalone !== undefined) Standalone.write(m.standalone, w.uint32(3682).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26400,6 +26409,9 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
         case 331:
           m.hasServiceLinks = r.bool();
           break;
+        case 460:
+          m.standalone = Standalone.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -26409,6 +26421,64 @@ export const TaskSpec: MessageCodec<TaskSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return TaskSpec.read(r, r.len);
+  },
+};
+
+export interface Standalone {
+  readonly hasOpenInput: boolean;
+  readonly removesVolumes: boolean;
+  readonly createdBinds: readonly string[];
+  readonly isForCopying: boolean;
+}
+export const Standalone: MessageCodec<Standalone> = {
+  typeName: 'tessera.v1.Standalone',
+  fields: [
+    { name: 'hasOpenInput', number: 1, type: 'bool', shape: 'one' },
+    { name: 'removesVolumes', number: 2, type: 'bool', shape: 'one' },
+    { name: 'createdBinds', number: 3, type: 'string', shape: 'list' },
+    { name: 'isForCopying', number: 4, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { hasOpenInput: false, removesVolumes: false, createdBinds: [], isForCopying: false, ...init };
+  },
+  write(m, w) {
+    if (m.hasOpenInput !== false) w.uint32(8).bool(m.hasOpenInput);
+    if (m.removesVolumes !== false) w.uint32(16).bool(m.removesVolumes);
+    for (const v of m.createdBinds) w.uint32(26).string(v);
+    if (m.isForCopying !== false) w.uint32(32).bool(m.isForCopying);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(Standalone.write, m);
+  },
+  read(r, end) {
+    const m = Standalone.create() as Mutable<Standalone>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.hasOpenInput = r.bool();
+          break;
+        case 2:
+          m.removesVolumes = r.bool();
+          break;
+        case 3:
+          m.createdBinds.push(r.string());
+          break;
+        case 4:
+          m.isForCopying = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as Standalone;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return Standalone.read(r, r.len);
   },
 };
 

@@ -80,6 +80,7 @@ function stoppingImpact({ spec, networks }: Task): HostProblemImpact {
 function agentVersionFor({ spec }: Task): number {
   if (spec === undefined) return 0;
   if (hasPodOptions(spec)) return 6;
+  if (spec.standalone !== undefined) return 6;
   if (hasVersion5Mounts(spec) || hasNewProcessOptions(spec)) return 5;
   if (dockerSocketsOf(spec).length > 0) return 5;
   if (hasContentMounts(spec)) return 3;

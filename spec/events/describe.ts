@@ -113,6 +113,7 @@ function serviceView(service: Service): View {
     name,
     fields: {
       image: mainContainer(name, spec?.task)?.image ?? '',
+      ...(spec?.task?.standalone && { standalone: 'true' }),
       ...(replicas === undefined ? {} : { replicas: String(replicas) }),
       ...(autoscaleStatus === undefined ? {} : { autoscale: autoscaleStatus.reason }),
       'autoscale-settings': wholeAutoscaleText(spec?.autoscale),
@@ -249,6 +250,7 @@ function taskEvents(kind: number, task: Task, old: Task | undefined, atMs: numbe
     image: mainContainer(task.serviceName, task.spec)?.image ?? '',
     name: `${task.serviceName}.${task.slot > 0 ? task.slot : task.nodeId}`,
     node: task.nodeId,
+    ...(task.spec?.standalone && { standalone: 'true' }),
   };
   const { id, serviceId, serviceName, nodeId } = task;
   const changes =

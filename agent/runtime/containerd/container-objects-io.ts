@@ -20,6 +20,8 @@ export interface ContainerObject {
   readonly tty: boolean;
   readonly isAttached: boolean;
   readonly isPidShared: boolean;
+  readonly hasOpenInput: boolean;
+  readonly filesKey: string | undefined;
 }
 
 /** Arguments of `tasks.Create` for a container. */
@@ -28,6 +30,7 @@ export interface Prepared {
   readonly tty: boolean;
   readonly isAttached: boolean;
   readonly isPidShared?: boolean;
+  readonly hasOpenInput?: boolean;
   /** The initial size of the client's terminal. */
   readonly terminal: TerminalSize | undefined;
 }
@@ -47,6 +50,9 @@ const specType = 'types.containerd.io/opencontainers/runtime-spec/1/Spec';
 const rootLabel = 'containerd.io/gc.root';
 const ttyLabel = 'tessera.tty';
 const attachedLabel = 'tessera.attached';
+const inputLabel = 'tessera.open-input';
+/** Snapshots that outlive their containers: see `ContainerPlan.filesKey`. */
+const keptPattern = /^files-/;
 const sharedPidLabel = 'tessera.pid-shared';
 
 export class ContainerObjects {
@@ -90,13 +96,14 @@ export class ContainerObjects {
         ...labels,
         ...(tty ? { [ttyLabel]: 'true' } : {}),
         ...(isAttached ? { [attachedLabel]: 'true' } : {}),
+        ...(object.hasOpenInput ? { [inputLabel]: 'true' } : {}),
         ...(isPidShared ? { [sharedPidLabel]: 'true' } : {}),
       },
       image: image.name,
       runtime: runtimeOf(ociRuntime),
       spec: encoded(spec),
       snapshotter,
-      snapshotKey: id,
+      snapshotKey: object.filesKey ?? id,
     });
     const { create } = wire.ContainersService;
     await unless(alreadyExists, this.#containerd.call(create, { container }, { signal }));
@@ -115,13 +122,14 @@ export class ContainerObjects {
     try {
       const { get } = wire.ContainersService;
       const { container } = await this.#containerd.call(get, { id }, { signal });
-      const mounts = await this.#mounts(id, signal);
+      const mounts = await this.#mounts(container?.snapshotKey ?? id, signal);
       const has = (label: string): boolean => container?.labels[label] === 'true';
       const terminal = terminalOf(container?.labels);
       return {
         mounts,
         tty: has(ttyLabel),
         isAttached: has(attachedLabel),
+        hasOpenInput: has(inputLabel),
         isPidShared: has(sharedPidLabel),
         terminal,
       };
@@ -135,7 +143,10 @@ export class ContainerObjects {
   async list(signal: AbortSignal): Promise<readonly Listed[]> {
     const all = await this.#list(signal);
     return all
-      .filter(({ id, snapshotKey }) => id.includes('.') && snapshotKey === id)
+      .filter(
+        ({ id, snapshotKey }) =>
+          id.includes('.') && (snapshotKey === id || keptPattern.test(snapshotKey)),
+      )
       .map(({ id, labels }) => ({ id, labels: withoutOurs(labels) }));
   }
 
@@ -156,7 +167,7 @@ export class ContainerObjects {
     const { list } = wire.SnapshotsService;
     for await (const { info } of this.#containerd.stream(list, request, { signal }))
       for (const { name } of info) {
-        if (used.has(name)) continue;
+        if (used.has(name) || keptPattern.test(name)) continue;
         this.#log.info('unused snapshot removed', { key: name });
         await this.#removeSnapshot(name, signal);
       }
@@ -203,6 +214,6 @@ export function terminalOf(
 }
 
 function withoutOurs(labels: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  const { [ttyLabel]: _, [attachedLabel]: __, [sharedPidLabel]: ___, ...rest } = labels;
-  return rest;
+  const ours = [ttyLabel, attachedLabel, sharedPidLabel, inputLabel];
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => !ours.includes(key)));
 }

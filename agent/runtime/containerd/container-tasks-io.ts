@@ -64,6 +64,15 @@ export class ContainerTasks {
     }
   }
 
+  /** Creates the container's process with all its mounts, without starting its program. */
+  async mount(id: string, rootfs: Prepared['mounts'], signal: AbortSignal): Promise<void> {
+    const request = wire.CreateTaskRequest.create({ containerId: id, rootfs });
+    await unless(
+      alreadyExists,
+      this.#containerd.call(wire.TasksService.create, request, { signal }),
+    );
+  }
+
   async find(id: string, signal: AbortSignal): Promise<wire.Process | undefined> {
     const { get } = wire.TasksService;
     try {

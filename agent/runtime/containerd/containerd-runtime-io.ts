@@ -200,11 +200,14 @@ export class ContainerdRuntime implements Runtime {
   async create(plan: ContainerPlan, signal: AbortSignal): Promise<void> {
     await this.#timed('create', async () => {
       const { id, specPath, tty, isAttached, labels, isPidShared = false } = plan;
+      const { filesKey, hasOpenInput = false } = plan;
       parseContainerId(id);
       this.#shims.created(id);
       const image = await this.#findImage(plan.image, signal);
-      const mounts = await this.#prepare(id, image, signal);
-      const files = await this.#userFiles.read(image.rootSnapshot, mounts);
+      const mounts = await this.#prepare(filesKey ?? id, image, signal);
+      // The cache is for the image's own files, which an earlier container may have changed.
+      const userFiles = filesKey === undefined ? this.#userFiles : new UserFileCache();
+      const files = await userFiles.read(image.rootSnapshot, mounts);
       const build = async () => {
         const user = resolveUser(plan.user, plan.groups, files);
         const hasOwnUsers = plan.mounts.some(({ target }) => /^\/etc(?:\/passwd)?$/.test(target));
@@ -217,7 +220,7 @@ export class ContainerdRuntime implements Runtime {
         throw error;
       });
       await this.#objects.create(
-        { id, image, spec, specPath, labels, tty, isAttached, isPidShared },
+        { id, image, spec, specPath, labels, tty, isAttached, isPidShared, hasOpenInput, filesKey },
         signal,
       );
       this.#prepared.set(id, {
@@ -225,9 +228,11 @@ export class ContainerdRuntime implements Runtime {
         tty,
         isAttached,
         isPidShared,
+        hasOpenInput,
         terminal: terminalOf(labels),
       });
       this.#remember(id, labels);
+      if (plan.isForCopying === true) await this.#tasks.mount(id, mounts, signal);
     });
   }
 
@@ -252,7 +257,10 @@ export class ContainerdRuntime implements Runtime {
       const { tty, isAttached } = prepared;
       if (prepared.isPidShared) await this.#pidNamespaces.open(parseContainerId(id).taskId, signal);
       const logs = await this.#options.logs.open(id, tty);
-      const targets = isAttached ? await this.#attached.prepare(id, tty, logs) : logs;
+      const input = prepared.hasOpenInput ? { stdin: await this.#attached.openInput() } : {};
+      const targets = isAttached
+        ? await this.#attached.prepare(id, tty, logs)
+        : { ...logs, ...input };
       const starting = this.#tasks.start(id, prepared, targets, signal);
       if (isAttached) starting.catch(() => this.#attached.failed(id));
       const pid = await starting;
@@ -300,6 +308,10 @@ export class ContainerdRuntime implements Runtime {
       for (const known of [this.#prepared, this.#unsignalled, this.#known]) known.delete(id);
       if (isLast) await this.#pidNamespaces.close(taskId, signal);
     });
+  }
+
+  removeFiles(key: string, signal: AbortSignal): Promise<void> {
+    return this.#objects.remove(key, signal);
   }
 
   async list(signal: AbortSignal): Promise<readonly ContainerState[]> {

@@ -98,6 +98,11 @@ export class SimulatedFiles implements HostFiles {
     return Promise.resolve(this.present.has(path));
   }
 
+  createDirectory(path: string): Promise<string> {
+    this.present.add(path);
+    return Promise.resolve(path);
+  }
+
   /** Simulated volumes have no files, so every file is assumed to be there. */
   isFile(): Promise<boolean> {
     return Promise.resolve(true);

@@ -91,6 +91,8 @@ export class SimulatedRuntime implements Runtime {
   readonly filled = new Map<string, string>();
   /** The last content of each volume, by its path. */
   readonly copied = new Map<string, MountFiles>();
+  /** The `filesKey`s that have files. */
+  readonly keptFiles = new Set<string>();
   /** While true, all calls fail with RUNTIME_UNAVAILABLE; containers keep running. */
   isDown = false;
   /** While true, exits are not reported, until `reportMissedExits` is called. */
@@ -147,6 +149,7 @@ export class SimulatedRuntime implements Runtime {
     if (this.#containers.has(plan.id)) return;
     if (!this.images.has(plan.image))
       throw new ClusterError('IMAGE_NOT_FOUND', `image ${plan.image} does not exist on this host`);
+    if (plan.filesKey !== undefined) this.keptFiles.add(plan.filesKey);
     this.#containers.set(plan.id, {
       plan,
       phase: 'created',
@@ -213,6 +216,11 @@ export class SimulatedRuntime implements Runtime {
     if (container?.phase === 'running') this.#exit(id, container, 137);
     this.#containers.delete(id);
     this.#missed = this.#missed.filter((state) => state.id !== id);
+  }
+
+  async removeFiles(key: string, signal: AbortSignal): Promise<void> {
+    await this.#call(signal);
+    this.keptFiles.delete(key);
   }
 
   async list(signal: AbortSignal): Promise<readonly ContainerState[]> {

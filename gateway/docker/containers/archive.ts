@@ -2,12 +2,11 @@
 import tar from 'tar-stream';
 import { ClusterError } from '#lib';
 import { ReadFiles, WriteFiles } from '#proto';
-import { badRequest, notFound, replacing, unsupported } from '../http/errors.ts';
+import { badRequest, notFound, replacing } from '../http/errors.ts';
 import { empty, stream } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { timeText } from '../http/times.ts';
-import { findContainer, isRunning } from './find.ts';
-import type { RunningContainer } from './find.ts';
+import { openFiles } from './open-files.ts';
 import { programOutput, startIn } from './programs.ts';
 
 const archiveBytesMax = 2 ** 40;
@@ -16,23 +15,21 @@ const headBytesMax = 1 << 20;
 /** The bits of Go's FileMode. */
 const typeBits: Readonly<Record<string, number>> = { directory: 2 ** 31, symlink: 2 ** 27 };
 
-async function targetOf(request: DockerRequest): Promise<readonly [RunningContainer, string]> {
-  const path = request.query.text('path');
+function pathOf({ query }: DockerRequest): string {
+  const path = query.text('path');
   if (path === '') throw badRequest('bad parameter: path cannot be empty');
-  const container = await findContainer(request);
-  if (isRunning(container)) return [container, path.startsWith('/') ? path : `/${path}`];
-  throw unsupported(
-    'copying files of a container that is not running',
-    'keep the files in a volume, or copy them while it runs',
-  );
+  return path.startsWith('/') ? path : `/${path}`;
 }
 
 const missing = ({ query, ref }: DockerRequest): Error =>
   notFound(`Could not find the file ${query.text('path')} in container ${ref}`);
 
 async function* filesOf(request: DockerRequest): AsyncGenerator<Uint8Array, undefined> {
-  const [container, path] = await targetOf(request);
-  const start = startIn(container, { kind: 'readFiles', readFiles: ReadFiles.create({ path }) });
+  const [path, files] = [pathOf(request), await openFiles(request)];
+  const start = startIn(files.container, {
+    kind: 'readFiles',
+    readFiles: ReadFiles.create({ path }),
+  });
   const output = programOutput(request.connection, start, { input: undefined });
   try {
     for (;;) {
@@ -41,7 +38,7 @@ async function* filesOf(request: DockerRequest): AsyncGenerator<Uint8Array, unde
       if (value.name === 'stdout') yield value.bytes;
     }
   } finally {
-    await output.return(undefined);
+    await Promise.all([output.return(undefined), files.close()]);
   }
 }
 
@@ -103,17 +100,21 @@ export const archiveRoutes: Routes = {
   },
 
   async 'PUT /containers/{ref}/archive'(request) {
-    const [container, path] = await targetOf(request);
+    const [path, files] = [pathOf(request), await openFiles(request)];
     const keepsOwner = request.query.flag('copyUIDGID');
     const writeFiles = WriteFiles.create({ path, keepsOwner, isStream: true });
-    const start = startIn(container, { kind: 'writeFiles', writeFiles });
-    const input = request.body(archiveBytesMax);
+    const start = startIn(files.container, { kind: 'writeFiles', writeFiles });
     let skipped = '';
     const write = async (): Promise<void> => {
+      const input = request.body(archiveBytesMax);
       for await (const { bytes } of programOutput(request.connection, start, { input }))
         skipped ||= Buffer.from(bytes).toString().split('\n')[0] ?? '';
     };
-    await replacing(write(), 'NOT_FOUND', () => missing(request));
+    try {
+      await replacing(write(), 'NOT_FOUND', () => missing(request));
+    } finally {
+      await files.close();
+    }
     if (skipped === '') return empty();
     throw new ClusterError('INVALID_ARGUMENT', `not all files were copied: ${skipped}`);
   },

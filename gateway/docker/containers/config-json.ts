@@ -7,7 +7,7 @@ import { isSame } from '../specs/is-same.ts';
 import { shownSpec } from '../specs/notes.ts';
 import { shownMounts } from '../specs/task-socket.ts';
 import { taskToDocker } from '../specs/to-docker.ts';
-import { hasRunFlag } from './container.ts';
+import { restartPolicyOf, hasRunFlag } from './container.ts';
 import type { Container } from './container.ts';
 import { portsOf, securityOf } from './job-spec.ts';
 import { mountFields } from './mounts-json.ts';
@@ -97,7 +97,7 @@ export function configJson(container: Container, written: Written) {
   const signal =
     signalName(given.StopSignal) === main.stopSignal ? given.StopSignal : main.stopSignal;
   return {
-    Hostname: spec.hostname || (task?.id ?? id).slice(0, 12),
+    Hostname: spec.hostname || (spec.standalone ? id : (task?.id ?? id)).slice(0, 12),
     Domainname: '',
     User: main.user || (image.User ?? ''),
     AttachStdin: given.AttachStdin ?? false,
@@ -187,7 +187,7 @@ export function hostConfigJson(container: Container, written: Written) {
     PortBindings:
       (means(() => portsOf(host), ports) ? host.PortBindings : undefined) ??
       bindingsJson(ports, ''),
-    RestartPolicy: { Name: 'no', MaximumRetryCount: 0 },
+    RestartPolicy: restartPolicyOf(container),
     AutoRemove: hasRunFlag(container, 'rm'),
     LogConfig: { Type: logs?.Name || 'json-file', Config: logs?.Options ?? {} },
     CapAdd: asSpelled(main.capabilityAdd, host.CapAdd),

@@ -10,7 +10,7 @@ import { shownMounts } from '../specs/task-socket.ts';
 import { bindingsJson, commandFields, configJson, exposedPorts } from './config-json.ts';
 import { hostConfigJson, hostPorts, imageOf, labelsOf } from './config-json.ts';
 import { networkModeOf, portKey } from './config-json.ts';
-import { exitCodeOf, stateOf, statusOf } from './container.ts';
+import { exitCodeOf, mountsOf, restartCountOf, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
 import { mountPoints } from './mounts-json.ts';
 import { writtenOf } from './written.ts';
@@ -50,9 +50,13 @@ function ageText(ms: Ms): string {
 function timesOf(container: Container): { readonly startedAtMs: Ms; readonly endedAtMs: Ms } {
   const { runningAtMs = 0, changedAtMs = 0 } = container.task?.status ?? {};
   const state = stateOf(container);
+  // After a restart, Compose reads the log from this time on. A task is RUNNING only after its first output.
+  const { jobFailures = 0, assignedAtMs = 0, runNotBeforeMs = 0 } = container.task ?? {};
+  const restartedAtMs =
+    container.job && jobFailures > 0 ? Math.max(assignedAtMs, runNotBeforeMs) : 0;
   return {
-    startedAtMs: state === 'created' ? 0 : runningAtMs || changedAtMs,
-    endedAtMs: state === 'exited' ? changedAtMs : 0,
+    startedAtMs: state === 'created' ? 0 : restartedAtMs || runningAtMs || changedAtMs,
+    endedAtMs: state === 'exited' || state === 'restarting' ? changedAtMs : 0,
   };
 }
 
@@ -60,8 +64,8 @@ function statusText(container: Container, nowMs: Ms): string {
   const [state, health] = [stateOf(container), healthOf(container)];
   const { startedAtMs, endedAtMs } = timesOf(container);
   if (state === 'created') return 'Created';
-  if (state === 'exited')
-    return `Exited (${exitCodeOf(container)}) ${ageText(nowMs - endedAtMs)} ago`;
+  if (state !== 'running')
+    return `${state === 'exited' ? 'Exited' : 'Restarting'} (${exitCodeOf(container)}) ${ageText(nowMs - endedAtMs)} ago`;
   const note = { none: '', starting: ' (health: starting)' }[health] ?? ` (${health})`;
   return `Up ${ageText(nowMs - startedAtMs)}${note}`;
 }
@@ -169,7 +173,10 @@ export function summaryJson(container: Container, networks: NetworksById, nowMs:
     Status: statusText(container, nowMs),
     HostConfig: { NetworkMode: networkModeOf(Networks, written) },
     NetworkSettings: { Networks },
-    Mounts: mountPoints(shownMounts(container.main), written.given),
+    Mounts: mountPoints(
+      shownMounts({ ...container.main, mounts: mountsOf(container) }),
+      written.given,
+    ),
   };
 }
 
@@ -178,9 +185,9 @@ function stateJson(container: Container) {
   const { startedAtMs, endedAtMs } = timesOf(container);
   return {
     Status: state,
-    Running: state === 'running',
+    Running: state === 'running' || state === 'restarting',
     Paused: false,
-    Restarting: false,
+    Restarting: state === 'restarting',
     OOMKilled: status?.isOutOfMemory ?? false,
     Dead: false,
     Pid: state === 'running' ? (status?.pid ?? 0) : 0,
@@ -214,7 +221,7 @@ export function inspectJson(container: Container, networks: NetworksById, writte
     Args,
     State: stateJson(container),
     Image: imageIdOf(container),
-    RestartCount: container.task?.status?.localRestarts?.count ?? 0,
+    RestartCount: restartCountOf(container),
     Driver: 'overlayfs',
     GraphDriver: { Name: 'overlayfs', Data: null },
     Platform: 'linux',
@@ -226,7 +233,10 @@ export function inspectJson(container: Container, networks: NetworksById, writte
       ...hostConfigJson(container, written),
       NetworkMode: networkModeOf(Networks, written),
     },
-    Mounts: mountPoints(shownMounts(container.main), written.given),
+    Mounts: mountPoints(
+      shownMounts({ ...container.main, mounts: mountsOf(container) }),
+      written.given,
+    ),
     Config: configJson(container, written),
     NetworkSettings: {
       ...{ Bridge: '', SandboxID: '', SandboxKey: '', HairpinMode: false },

@@ -1,114 +1,32 @@
 /** `docker create`: stores a job that does not run yet. */
 import { clusterImages, findImage, imagesNamed } from '#client/images/cluster-images';
 import type { FoundImage } from '#client/images/cluster-images';
-import { listNodes } from '#client/lists';
-import { hasCode } from '#lib';
-import { ControlService, LocalService, MountKind, Placement, TaskSpec } from '#proto';
-import { Availability } from '#proto';
-import type { Node, ServiceSpec } from '#proto';
+import { ClusterError, hasCode } from '#lib';
+import { ControlService, Placement, RestartCondition, TaskSpec, isStandalone } from '#proto';
+import type { ServiceSpec } from '#proto';
 import { checkedServiceSpec } from '#spec/validation';
-import {
-  badRequest,
-  conflict,
-  notFound,
-  replacing,
-  unlessRefused,
-  unsupported,
-} from '../http/errors.ts';
+import { badRequest, notFound, replacing, unlessRefused } from '../http/errors.ts';
 import { json } from '../http/reply.ts';
 import type { Reply } from '../http/reply.ts';
 import type { DockerRequest } from '../http/route.ts';
-import { afterRemovals } from '../objects/after-removals.ts';
 import { createMountedVolumes } from '../objects/volumes.ts';
 import { warningsOf } from '../specs/from-docker.ts';
 import { createSchema } from './create-schema.ts';
-import { ifFound } from './find.ts';
 import { containerIdOf } from './ids.ts';
 import { settingsOfImage } from './image-settings.ts';
 import { asService, jobSpec } from './job-spec.ts';
+import { constraintsFor } from './place.ts';
+import { takingName } from './rename.ts';
 import { withWritten } from './written.ts';
 
-/** Whether it uses something of its host, which for Docker's clients is the one that they are connected to. */
-function needsThisNode({ task, endpoint }: ServiceSpec): boolean {
-  const { containers: [main] = [], networks = [] } = task ?? {};
-  const { mounts = [], devices = [] } = main ?? {};
-  return (
-    endpoint !== undefined ||
-    devices.length > 0 ||
-    networks.some(({ network }) => network === 'host') ||
-    mounts.some(({ kind }) => kind === MountKind.BIND)
-  );
-}
-
-async function localVolumesOf({ connection }: DockerRequest, { task }: ServiceSpec) {
-  const names: string[] = [];
-  for (const { kind, source: ref } of task?.containers[0]?.mounts ?? []) {
-    if (kind !== MountKind.VOLUME || ref === '') continue;
-    const found = await ifFound(connection.call(ControlService.getVolume, { ref }));
-    if (found?.volume?.spec?.name !== ref) names.push(ref);
-  }
-  return names;
-}
-
-const hostOf = ({ description, id }: Node): string => description?.hostname || id;
-
-/** `docker volume ls` lists the volumes of all nodes, so a name must not lead to a new, empty one on this node. */
-function nodeWith(
-  volumes: readonly string[],
-  nodes: readonly Node[],
-  ownId: string,
-  isBound: boolean,
-): string {
-  const has = (node: Node, name: string): boolean =>
-    node.description?.volumes.includes(name) === true;
-  const existing = volumes.filter((name) => nodes.some((node) => has(node, name)));
-  const fitting = nodes.filter((node) => existing.every((name) => has(node, name)));
-  if (existing.length === 0 || fitting.some(({ id }) => id === ownId)) return ownId;
-  const [only, other] = fitting;
-  if (only !== undefined && other === undefined && !isBound) return only.id;
-  const places = existing.map(
-    (name) =>
-      `volume ${name} is on ${nodes
-        .filter((node) => has(node, name))
-        .slice(0, 5)
-        .map(hostOf)
-        .join(', ')}`,
-  );
-  const reason = isBound
-    ? "the container's ports, bind mounts or devices are on this node"
-    : 'no single node follows from that';
-  throw conflict(
-    `${places.join('; ')}, and ${reason}: use 'tsctl run --constraint node.hostname==NODE', or 'tsctl volume convert'`,
-  );
-}
-
-/** Undefined if any node will do. */
-async function nodeIdFor(request: DockerRequest, spec: ServiceSpec): Promise<string | undefined> {
-  const { connection } = request;
-  const [isBound, volumes] = [needsThisNode(spec), await localVolumesOf(request, spec)];
-  if (!isBound && volumes.length === 0) return undefined;
-  const info = await unlessRefused(connection.call(LocalService.info));
-  if (info === undefined)
-    throw unsupported(
-      "a host's ports and volumes through this socket",
-      "use 'docker service create'",
-    );
-  const nodes = (await unlessRefused(listNodes(connection))) ?? [];
-  const nodeId = nodeWith(volumes, nodes, info.nodeId, isBound);
-  const node = nodes.find(({ id }) => id === nodeId);
-  if (node?.spec !== undefined && node.spec.availability !== Availability.ACTIVE)
-    throw conflict(
-      `the container needs the ports, mounts or devices of node ${hostOf(node)}, which takes no tasks: run 'docker node update --availability active ${hostOf(node)}' first`,
-    );
-  return nodeId;
-}
+const runsOnce =
+  'the container cannot be started again or renamed, and its anonymous volumes end with it: update tesserad on all managers';
 
 async function placed(request: DockerRequest, spec: ServiceSpec): Promise<ServiceSpec> {
   const [os = '', architecture = '', variant] = request.query.text('platform').split('/');
   if (variant !== undefined) throw badRequest('invalid platform: use OS/ARCHITECTURE');
   const platforms = os === '' ? [] : [{ os, architecture }];
-  const nodeId = await nodeIdFor(request, spec);
-  const constraints = nodeId === undefined ? [] : [`node.id==${nodeId}`];
+  const constraints = await constraintsFor(request, spec);
   if (platforms.length + constraints.length === 0) return spec;
   const placement = Placement.create({ platforms, constraints });
   return { ...spec, task: TaskSpec.create({ ...spec.task, placement }) };
@@ -157,20 +75,26 @@ export async function createContainer(request: DockerRequest): Promise<Reply> {
   const image = known === undefined ? {} : await settingsOfImage(request, known);
   await createMountedVolumes(request, common.TaskTemplate?.ContainerSpec?.Mounts ?? [], check);
   const spec = await placed(request, withWritten(wanted, { given, image }));
-  const created = afterRemovals(
-    request,
-    ({ spec: other }) => other?.name.toLowerCase() === name.toLowerCase(),
-    () => request.connection.call(ControlService.createService, { spec, isImageUnresolved }),
+  const create = (one: ServiceSpec) =>
+    request.connection.call(ControlService.createService, { spec: one, isImageUnresolved });
+  const created = takingName(request, name, () =>
+    create(spec).catch((error: unknown) => {
+      const isTooNew = error instanceof ClusterError && error.details['needed'] === '6';
+      if (!isTooNew || spec.task?.restart?.condition !== RestartCondition.NONE) throw error;
+      if (spec.task.standalone?.hasOpenInput && !given.AttachStdin) throw error;
+      return create({ ...spec, task: { ...spec.task, standalone: undefined } });
+    }),
   );
   // With 404, the client would pull the image.
-  const found = replacing(created, 'NOT_FOUND', ({ message }) => badRequest(message));
-  const { service, warnings } = await replacing(found, 'ALREADY_EXISTS', () =>
-    conflict(
-      `Conflict. The container name "/${name}" is already in use by container or service ${name}: remove that, or choose another name`,
-    ),
+  const { service, warnings } = await replacing(created, 'NOT_FOUND', ({ message }) =>
+    badRequest(message),
   );
+  const upgrading = isStandalone(service?.spec?.task) ? [] : [runsOnce];
   return json(
-    { Id: containerIdOf(service?.id ?? ''), Warnings: [...warningsOf(common), ...warnings] },
+    {
+      Id: containerIdOf(service?.id ?? ''),
+      Warnings: [...warningsOf(common), ...warnings, ...upgrading],
+    },
     201,
   );
 }

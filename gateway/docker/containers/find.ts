@@ -113,9 +113,13 @@ export function refuseStarting(container: Container): void {
     );
 }
 
-export async function findRunning(request: DockerRequest): Promise<RunningContainer> {
-  const container = await findContainer(request);
+export const findRunning = async (request: DockerRequest): Promise<RunningContainer> =>
+  requireRunning(await findContainer(request));
+
+export function requireRunning(container: Container): RunningContainer {
   if (isRunning(container)) return container;
+  if (stateOf(container) === 'restarting')
+    throw conflict(`Container ${container.id} is restarting, wait until the container is running`);
   refuseStarting(container);
   throw conflict(`container ${container.id} is not running`);
 }

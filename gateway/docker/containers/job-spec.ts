@@ -1,5 +1,6 @@
 /** The job for `docker create`. It has no completions until it is started. Pure. */
 import { ContainerSpec, DeviceMapping, JobConfig, NetworkAttachmentConfig } from '#proto';
+import { EndpointMode, RestartCondition, RestartPolicy, Standalone } from '#proto';
 import { EndpointSpec, PortConfig, PublishMode, ResourceRequirements } from '#proto';
 import { SecurityOptions, TaskSpec, terminalLabel } from '#proto';
 import type { ServiceSpec } from '#proto';
@@ -19,12 +20,8 @@ import { runLabel } from './ids.ts';
 
 type HostConfig = NonNullable<CreateBody['HostConfig']>;
 
-export const inputAdvice = 'add -t to keep a shell running, or run it in the foreground';
-
 function refuseFields({ HostConfig: host = {}, ...given }: CreateBody): void {
-  const { Name: restart = '' } = host.RestartPolicy ?? {};
   const { MemorySwappiness = -1, NetworkMode = '' } = host;
-  refuse('HostConfig.RestartPolicy', !['', 'no'].includes(restart), "use 'docker service create'");
   refuse('HostConfig.PublishAllPorts', host.PublishAllPorts, 'publish each port with -p');
   refuse('this HostConfig.IpcMode', (host.IpcMode || 'private') !== 'private', 'use private');
   refuse('HostConfig.MemorySwappiness', MemorySwappiness > 0, 'use --memory-swap');
@@ -32,11 +29,6 @@ function refuseFields({ HostConfig: host = {}, ...given }: CreateBody): void {
     'the network of another container',
     NetworkMode.startsWith('container:'),
     'put both on one network',
-  );
-  refuse(
-    'open input without a client',
-    given.OpenStdin && !given.AttachStdin && !given.Tty,
-    inputAdvice,
   );
   refuse(
     'an empty Entrypoint without a command',
@@ -187,6 +179,37 @@ function networksOf(given: CreateBody): readonly NetworkAttachmentConfig[] {
   });
 }
 
+/** As in Docker, the delay before a restart doubles from 100 ms to a minute. */
+function restartsOf({ RestartPolicy: given = {}, AutoRemove }: HostConfig) {
+  const { Name: name = '', MaximumRetryCount: count = 0 } = given;
+  const { ANY, NONE, ON_FAILURE } = RestartCondition;
+  const conditions = {
+    '': NONE,
+    no: NONE,
+    'on-failure': ON_FAILURE,
+    always: ANY,
+    'unless-stopped': ANY,
+  };
+  const condition = new Map(Object.entries(conditions)).get(name);
+  if (condition === undefined)
+    throw badRequest(
+      `invalid restart policy: unknown policy '${name}'; use one of 'no', 'always', 'on-failure', or 'unless-stopped'`,
+    );
+  if (count !== 0 && name !== '' && condition !== ON_FAILURE)
+    throw badRequest(
+      "invalid restart policy: maximum retry count can only be used with 'on-failure'",
+    );
+  if (condition === NONE) return { restart: RestartPolicy.create({ condition }), backoffLimit: 0 };
+  if (AutoRemove) throw badRequest("can't create 'AutoRemove' container with restart policy");
+  const restart = RestartPolicy.create({ condition, delayMs: 100, delayMaxMs: 60_000 });
+  return { restart, backoffLimit: count || undefined };
+}
+
+/** Unlike `--mount`, `-v` creates a directory that is missing on the host. */
+function createdBindsOf({ Binds = [] }: HostConfig): readonly string[] {
+  return Binds.filter((text) => text.startsWith('/')).flatMap((text) => text.split(':')[1] ?? []);
+}
+
 /** `common`: from `asService`. */
 export function jobSpec(name: string, given: CreateBody, common: DockerSpec): ServiceSpec {
   const { HostConfig: host = {} } = given;
@@ -197,7 +220,14 @@ export function jobSpec(name: string, given: CreateBody, common: DockerSpec): Se
   );
   const task = TaskSpec.create(spec.task);
   const main = ContainerSpec.create(task.containers[0]);
-  const flags = [given.OpenStdin && 'stdin', host.AutoRemove && 'rm'].filter(Boolean).join(',');
+  const isUnlessStopped = host.RestartPolicy?.Name === 'unless-stopped';
+  const flags = [
+    given.OpenStdin && 'stdin',
+    host.AutoRemove && 'rm',
+    isUnlessStopped && 'unless-stopped',
+  ]
+    .filter(Boolean)
+    .join(',');
   const size = given.Tty ? terminalSizeOf(host.ConsoleSize) : undefined;
   const container: ContainerSpec = {
     ...main,
@@ -217,7 +247,7 @@ export function jobSpec(name: string, given: CreateBody, common: DockerSpec): Se
     ),
   };
   const stack = main.labels[stackLabel];
-  const ports = portsOf(host);
+  const { restart, backoffLimit } = restartsOf(host);
   return {
     ...spec,
     name,
@@ -225,13 +255,21 @@ export function jobSpec(name: string, given: CreateBody, common: DockerSpec): Se
     task: {
       ...task,
       containers: [container],
+      restart,
+      standalone: Standalone.create({
+        // A terminal never ends.
+        hasOpenInput: given.OpenStdin === true && !given.Tty,
+        removesVolumes: host.AutoRemove === true,
+        createdBinds: createdBindsOf(host),
+      }),
       networks: networksOf(given),
       hosts: (host.ExtraHosts ?? []).map((line) => line.replace(/^([^:=]*)=/, '$1:')),
       resources: host.MemorySwap
         ? ResourceRequirements.create({ ...task.resources, memorySwapBytes: host.MemorySwap })
         : task.resources,
     },
-    job: JobConfig.create({ backoffLimit: 0 }),
-    endpoint: ports.length === 0 ? undefined : EndpointSpec.create({ ports }),
+    job: JobConfig.create({ backoffLimit }),
+    // Its names lead to its own address.
+    endpoint: EndpointSpec.create({ ports: portsOf(host), mode: EndpointMode.DNSRR }),
   };
 }

@@ -8,7 +8,7 @@ import { familiarImage } from '../specs/names.ts';
 import { labelsOf } from './config-json.ts';
 import { endpointsOf, healthOf, imageIdOf, inspectJson } from './container-json.ts';
 import { listedPorts, summaryJson } from './container-json.ts';
-import { exitCodeOf, stateOf } from './container.ts';
+import { exitCodeOf, mountsOf, stateOf } from './container.ts';
 import type { Container } from './container.ts';
 import { findContainer, listContainers } from './find.ts';
 import { settingsOnNode } from './image-settings.ts';
@@ -55,7 +55,7 @@ function selected(
   const isAll = query.flag('all') || limit > 0 || filters.has('status');
   const isTask = filters.flag('is-task');
   const matches = (one: Container, at: number): boolean =>
-    (isAll || stateOf(one) === 'running') &&
+    (isAll || stateOf(one) === 'running' || stateOf(one) === 'restarting') &&
     before.every((place) => at > place) &&
     since.every((place) => at < place) &&
     isTask !== (one.job !== undefined) &&
@@ -70,10 +70,7 @@ function selected(
     ) &&
     filters.any('expose', (text) => hasPort(one, 'PrivatePort', text)) &&
     filters.any('publish', (text) => hasPort(one, 'PublicPort', text)) &&
-    filters.equals(
-      'volume',
-      ...one.main.mounts.flatMap(({ source, target }) => [source, target]),
-    ) &&
+    filters.equals('volume', ...mountsOf(one).flatMap(({ source, target }) => [source, target])) &&
     filters.any('network', (ref) =>
       Object.entries(endpointsOf(one, networks)).some(
         ([name, { NetworkID }]) => name === ref || NetworkID.startsWith(ref),

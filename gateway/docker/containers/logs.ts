@@ -7,9 +7,11 @@ import { frame, outputError, outputType, stream } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { timeText } from '../http/times.ts';
 import { linesOf, optionsOf } from '../services/logs.ts';
-import { mainName, stateOf } from './container.ts';
+import { mainName, processStateOf } from './container.ts';
 import type { Container } from './container.ts';
+import { earlierChunks } from './earlier-logs.ts';
 import { findContainer, untilContainer } from './find.ts';
+import type { Attachments } from './sessions.ts';
 
 /** Unlike that of a service, a followed log ends with its container. */
 async function* chunksOf(
@@ -19,8 +21,8 @@ async function* chunksOf(
 ): AsyncGenerator<LogChunk> {
   const { connection, clock } = request;
   const { task } = container;
-  if (task === undefined || stateOf(container) === 'created') return;
-  if (!options.follow || stateOf(container) === 'exited') {
+  if (task === undefined || task.nodeId === '' || processStateOf(container) === 'created') return;
+  if (!options.follow || processStateOf(container) === 'exited') {
     yield* readLogs(request, connection, task.id, { ...options, follow: false });
     return;
   }
@@ -29,7 +31,11 @@ async function* chunksOf(
   const end = new AbortController();
   const signal = AbortSignal.any([request.signal, end.signal]);
   const context = { connection, clock, signal };
-  const exited = untilContainer(context, container, (now) => stateOf(now) === 'exited');
+  const exited = untilContainer(
+    context,
+    container,
+    (now) => now.task?.id !== task.id || processStateOf(now) === 'exited',
+  );
   const abort = (): void => end.abort(new ClusterError('CANCELLED', 'the container has exited'));
   exited.then(abort, abort);
   try {
@@ -48,15 +54,25 @@ async function* chunksOf(
     if (isNew(chunk)) yield chunk;
 }
 
+async function* allChunksOf(...args: Parameters<typeof chunksOf>): AsyncGenerator<LogChunk> {
+  yield* earlierChunks(...args);
+  yield* chunksOf(...args);
+}
+
 /** The streams that the query asks for, in frames unless the container has a terminal. */
 export async function* logOutput(
   request: DockerRequest,
   container: Container,
   options: LogOptions,
+  starts: 'all' | 'latest' = 'all',
 ): AsyncGenerator<Uint8Array> {
   const { query } = request;
   const hasTimes = query.flag('timestamps');
-  for await (const chunk of chunksOf(request, container, options)) {
+  for await (const chunk of (starts === 'all' ? allChunksOf : chunksOf)(
+    request,
+    container,
+    options,
+  )) {
     if (chunk.error !== '')
       throw new ClusterError('UNAVAILABLE', `incomplete log stream: ${chunk.error}`);
     const name = chunk.stream === LogStream.STDERR ? 'stderr' : 'stdout';
@@ -67,14 +83,15 @@ export async function* logOutput(
   }
 }
 
-export const containerLogRoutes: Routes = {
+export const containerLogRoutes = (attachments: Attachments): Routes => ({
   async 'GET /containers/{ref}/logs'(request) {
     const options = optionsOf(request);
     const container = await findContainer(request);
+    if (options.follow) attachments.addFollower(request, container.id);
     const { tty } = container.main;
     return stream(outputType(request.version, tty), logOutput(request, container, options), {
       waitsForFirst: !options.follow,
       errorChunk: (message) => outputError(tty, message),
     });
   },
-};
+});

@@ -5,17 +5,18 @@ import { createContainer } from './create.ts';
 import { execRoutes } from './exec.ts';
 import { listRoutes } from './list.ts';
 import { containerLogRoutes } from './logs.ts';
-import { Attachments } from './sessions.ts';
+import { renameRoutes } from './rename.ts';
+import type { Attachments } from './sessions.ts';
 import { startRoutes } from './start.ts';
 import { statsRoutes } from './stats.ts';
 import { stopRoutes } from './stop.ts';
 
-export function containerRoutes(): Routes {
-  const attachments = new Attachments();
+export function containerRoutes(attachments: Attachments): Routes {
   return {
     'POST /containers/create': createContainer,
     ...listRoutes,
-    ...containerLogRoutes,
+    ...renameRoutes,
+    ...containerLogRoutes(attachments),
     ...statsRoutes,
     ...archiveRoutes,
     ...execRoutes(),

@@ -89,6 +89,25 @@ export interface Attachment {
 /** Clients that have attached before the start. Each lasts as long as its request. */
 export class Attachments {
   readonly #entries = new Map<string, Attachment>();
+  /** The end of the latest request that follows a log, by the same keys. */
+  readonly #followed = new Map<string, Promise<void>>();
+
+  addFollower({ callerKey, signal }: DockerRequest, containerId: string): void {
+    signal.throwIfAborted();
+    const [key, end] = [`${containerId} ${callerKey}`, deferred<void>()];
+    this.#followed.set(key, end.promise);
+    signal.addEventListener('abort', () => {
+      if (this.#followed.get(key) === end.promise) this.#followed.delete(key);
+      end.resolve();
+    });
+  }
+
+  /** Resolves when the caller has all output of the container that it is reading. */
+  async outputEnded({ callerKey }: DockerRequest, containerId: string): Promise<void> {
+    const key = `${containerId} ${callerKey}`;
+    await this.#entries.get(key)?.ended;
+    await this.#followed.get(key);
+  }
 
   add({ callerKey, signal }: DockerRequest, containerId: string): Attachment {
     signal.throwIfAborted();

@@ -1,100 +1,134 @@
-/** `docker start` and `attach`. */
+/** `docker start`, `restart` and `attach`. */
 import { ClusterError, hasCode, withDeadline } from '#lib';
-import type { Ms } from '#lib';
-import { ControlService, ExecStart, JobConfig, LogOptions, ServiceSpec, TaskState } from '#proto';
+import {
+  ControlService,
+  ExecStart,
+  LogOptions,
+  TaskState,
+  isForCopying,
+  isStandalone,
+} from '#proto';
+import type { ServiceSpec } from '#proto';
 import { editContainer } from '#spec/service/edit';
-import { badRequest, conflict, unsupported } from '../http/errors.ts';
+import { endingWith } from '../connections.ts';
+import { badRequest, conflict, disconnected, unsupported } from '../http/errors.ts';
 import { empty, frame, hijack } from '../http/reply.ts';
 import type { Reply } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { hasRunFlag, isUnstarted, startErrorOf, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
 import { findContainer, ifFound, untilContainer } from './find.ts';
-import { inputAdvice } from './job-spec.ts';
 import { logOutput } from './logs.ts';
 import { noInput, programOutput } from './programs.ts';
 import { sizeOf } from './sessions.ts';
 import type { Attachment, Attachments } from './sessions.ts';
+import { stopContainer, stopOptionsOf } from './stop.ts';
+import { disableRestarts, hasRestartPolicy, runOf, schedulingMsMax } from './update-job.ts';
+import { updateJob, withCompletions, withJobConfig, withNewRun } from './update-job.ts';
 
 /** With --rm, the managers remove the job this long after its end, unless a request has. A client may still be reading. */
 const removedAfterMs = { attached: 60_000, detached: 1_000 };
-const schedulingMsMax: Ms = 15_000;
-const staleTriesMax = 5;
 
-/** Sets the number of completions, unless it is so already. Returns whether it has. */
-async function setStarted(
-  { detached }: DockerRequest,
-  container: Container,
-  start: { readonly isAttached: boolean } | undefined,
-): Promise<boolean> {
-  const ref = container.serviceId;
-  for (let tries = 1; ; tries++) {
-    const { service } = await detached.call(ControlService.getService, { ref });
-    if (isUnstarted({ ...container, job: service }) === (start === undefined)) return false;
-    const { isAttached = false } = start ?? {};
-    const stored = editContainer(ServiceSpec.create(service?.spec), (one) => ({
-      ...one,
-      isAttached,
-    }));
-    const isRemoved = start !== undefined && hasRunFlag(container, 'rm');
-    const ttlMs = isRemoved ? removedAfterMs[isAttached ? 'attached' : 'detached'] : undefined;
-    const replicatedJob = { completions: start === undefined ? 0 : 1, maxConcurrent: 1 };
-    const spec: ServiceSpec = {
-      ...stored,
-      mode: { kind: 'replicatedJob', replicatedJob },
-      job: JobConfig.create({ ...stored.job, ttlMs }),
-    };
-    try {
-      const version = service?.meta?.version ?? 0;
-      await detached.call(ControlService.updateService, { ref, version, spec });
-      return true;
-    } catch (error) {
-      if (!hasCode(error, 'STALE_VERSION') || tries === staleTriesMax) throw error;
-    }
-  }
+/**
+ * Whether a client that attaches before the start gets the process's own input and output, which end with that client. One
+ * that should outlive its client is followed through its log, unless it has input.
+ */
+function isPiped(container: Container): boolean {
+  if (container.main.labels['com.docker.compose.oneoff'] === 'False') return false;
+  return hasRunFlag(container, 'stdin') || !hasRestartPolicy(container);
 }
 
-/** Why the container has not started; undefined if it has. */
-async function awaitStart(request: DockerRequest, container: Container) {
+function startedSpec(container: Container, given: ServiceSpec, isAttached: boolean): ServiceSpec {
+  const spec = editContainer(given, (one) => ({ ...one, isAttached }));
+  const ttlMs = hasRunFlag(container, 'rm')
+    ? removedAfterMs[isAttached ? 'attached' : 'detached']
+    : undefined;
+  return withJobConfig(withNewRun(spec, 'start'), { ttlMs });
+}
+
+/** Why the container has not started in this run; undefined if it has. */
+async function awaitStart(request: DockerRequest, container: Container, run: number) {
   let reason = '';
-  const assigned = untilContainer(request, container, ({ task }) => {
-    reason = task?.status?.error || task?.status?.message || 'it has no task';
-    return Boolean(task?.nodeId);
+  const isOver = (one: Container): boolean => runOf(one.job) >= run && stateOf(one) !== 'created';
+  const assigned = untilContainer(request, container, (one) => {
+    reason = one.task?.status?.error || one.task?.status?.message || 'it has no task';
+    return isOver(one) || (runOf(one.job) >= run && Boolean(one.task?.nodeId));
   });
   try {
     await withDeadline(request.clock, schedulingMsMax, 'scheduling', assigned);
   } catch (error) {
     if (!hasCode(error, 'DEADLINE_EXCEEDED')) throw error;
-    await setStarted(request, container, undefined);
+    if (!isUnstarted(container)) await disableRestarts(request, container);
+    else
+      await updateJob(request, container, (spec) =>
+        withJobConfig(withCompletions(spec, 0), { ttlMs: undefined }),
+      );
     return `no node can run the container: ${reason}`;
   }
-  const now = await untilContainer(request, container, (one) => stateOf(one) !== 'created');
+  const now = await untilContainer(request, container, isOver);
   if (now === undefined) return 'the container has been removed';
   if (stateOf(now) === 'running' || statusOf(now)?.exitCode !== undefined) return undefined;
+  // As in Docker, the policy applies only to a container that has started.
+  if (hasRestartPolicy(now)) await disableRestarts(request, now);
   return startErrorOf(now) || 'the container did not start';
+}
+
+/** False if it runs already, or another request has started it. */
+async function start(request: DockerRequest, container: Container, isAttached: boolean) {
+  if (!isUnstarted(container) && stateOf(container) !== 'exited') return false;
+  const started = await updateJob(request, container, (spec, job) =>
+    runOf(job) === runOf(container.job) ? startedSpec(container, spec, isAttached) : undefined,
+  );
+  if (started === undefined) return false;
+  const failure = await awaitStart(request, container, runOf(started));
+  if (failure === undefined) return true;
+  if (hasRunFlag(container, 'rm'))
+    await ifFound(
+      request.detached.call(ControlService.removeService, { ref: container.serviceId }),
+    );
+  throw badRequest(failure);
+}
+
+function requireRestartable({ job, spec }: Container): void {
+  if (job === undefined)
+    throw unsupported('starting a task again', "use 'docker service update --force'");
+  if (!isStandalone(spec))
+    throw unsupported(
+      'starting a container from before cluster version 6 again',
+      "use 'docker rm' and 'docker run', with its data in a volume",
+    );
 }
 
 async function startContainer(request: DockerRequest, attachments: Attachments): Promise<Reply> {
   if (request.query.text('checkpoint') !== '')
     throw unsupported('checkpoints', 'keep data in a volume');
   const container = await findContainer(request);
-  if (stateOf(container) === 'exited')
-    throw unsupported(
-      'starting a container again',
-      "a task runs once; use 'docker rm' and 'docker run', with its data in a volume",
+  if (stateOf(container) === 'exited') requireRestartable(container);
+  const isAttached = isPiped(container) && attachments.find(request, container.id) !== undefined;
+  return empty((await start(request, container, isAttached)) ? 204 : 304);
+}
+
+async function restartContainer(given: DockerRequest): Promise<Reply> {
+  const container = await findContainer(given);
+  requireRestartable(container);
+  const end = new AbortController();
+  // A client that leaves must not leave the container stopped.
+  const request = {
+    ...given,
+    connection: endingWith(given.detached, end.signal),
+    signal: end.signal,
+  };
+  const stopping = stopOptionsOf(request, container);
+  try {
+    await updateJob(request, container, (spec) =>
+      spec.job?.ttlMs === undefined ? undefined : withJobConfig(spec, { ttlMs: undefined }),
     );
-  if (!isUnstarted(container)) return empty(304);
-  const isAttached = attachments.find(request, container.id) !== undefined;
-  if (!isAttached && hasRunFlag(container, 'stdin') && !container.main.tty)
-    throw unsupported('open input without a client', inputAdvice);
-  if (!(await setStarted(request, container, { isAttached }))) return empty(304);
-  const failure = await awaitStart(request, container);
-  if (failure === undefined) return empty(204);
-  if (hasRunFlag(container, 'rm'))
-    await ifFound(
-      request.detached.call(ControlService.removeService, { ref: container.serviceId }),
-    );
-  throw badRequest(failure);
+    await stopContainer(request, container, stopping);
+    await start(request, await findContainer({ ...request, ref: container.id }), false);
+    return empty(204);
+  } finally {
+    end.abort(disconnected());
+  }
 }
 
 /** The input and output of the container's process itself, from its start on. */
@@ -108,17 +142,26 @@ async function* attachedOutput(
   const now = await untilContainer(
     request,
     container,
-    ({ task }) => (task?.status?.state ?? TaskState.NEW) >= TaskState.STARTING,
+    (one) =>
+      runOf(one.job) > runOf(container.job) &&
+      !isForCopying(one.spec) &&
+      (isPiped(one)
+        ? (one.task?.status?.state ?? TaskState.NEW) >= TaskState.STARTING
+        : stateOf(one) !== 'created'),
   );
   // The request for the start reports its failure.
   if (now?.task === undefined || now.task.status?.state === TaskState.REJECTED) return;
+  if (!isPiped(now)) {
+    yield* logOutput(request, now, LogOptions.create({ follow: true, isRaw: true }), 'latest');
+    return;
+  }
   if (!now.main.isAttached)
     throw conflict("another client has started the container: use 'docker logs -f'");
-  const start = ExecStart.create({ ref: now.task.id, action: { kind: 'attach', attach: {} } });
+  const attaching = ExecStart.create({ ref: now.task.id, action: { kind: 'attach', attach: {} } });
   const hasInput = query.flag('stdin') && hasRunFlag(container, 'stdin');
   const io = { input: hasInput ? input : noInput(), started: terminal.started };
   try {
-    for await (const { name, bytes } of programOutput(connection, start, io))
+    for await (const { name, bytes } of programOutput(connection, attaching, io))
       if (query.flag(name)) yield container.main.tty ? bytes : frame(name, bytes);
   } catch (error) {
     if (!hasCode(error, 'RUNTIME_ERROR')) throw error;
@@ -133,7 +176,9 @@ async function attach(request: DockerRequest, attachments: Attachments): Promise
   const container = await findContainer(request);
   const { tty } = container.main;
   const follow = query.flag('stream');
-  if (follow && isUnstarted(container)) {
+  const isStopped =
+    isStandalone(container.spec) && stateOf(container) === 'exited' && !query.flag('logs');
+  if (follow && (isUnstarted(container) || isStopped)) {
     const attachment = attachments.add(request, container.id);
     return hijack(tty, (input) => attachedOutput(request, container, attachment, input));
   }
@@ -156,6 +201,7 @@ async function attach(request: DockerRequest, attachments: Attachments): Promise
 
 export const startRoutes = (attachments: Attachments): Routes => ({
   'POST /containers/{ref}/start': (request) => startContainer(request, attachments),
+  'POST /containers/{ref}/restart': restartContainer,
   'POST /containers/{ref}/attach': (request) => attach(request, attachments),
 
   async 'POST /containers/{ref}/resize'(request) {

@@ -1,22 +1,25 @@
 /** `docker stop`, `kill`, `wait`, `rm` and `container prune`. As in Swarm, a service replaces a task that has been stopped. */
-import { hasCode, messageOf } from '#lib';
+import { hasCode, messageOf, withDeadline } from '#lib';
 import type { Ms } from '#lib';
-import { ControlService } from '#proto';
+import { ControlService, isStandalone } from '#proto';
 import { endingWith } from '../connections.ts';
 import { badRequest, conflict, unlessRefused, unsupported } from '../http/errors.ts';
 import { empty, json, jsonLines } from '../http/reply.ts';
 import type { Reply } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
+import { removeAnonymousVolumes } from '../objects/anonymous-volumes.ts';
 import { isPruned, untilMsOf } from '../objects/prune-filters.ts';
 import { stopGracePeriodMs } from '../specs/names.ts';
 import { labelsOf } from './config-json.ts';
-import { exitCodeOf, hasRunFlag, isUnstarted, stateOf, statusOf } from './container.ts';
+import { exitCodeOf, hasRunFlag, isUnstarted, processStateOf } from './container.ts';
+import { isRunActive, stateOf, statusOf } from './container.ts';
 import type { Container } from './container.ts';
-import { findContainer, findRunning, ifFound, isRunning, listContainers } from './find.ts';
-import { untilContainer, watchContainer } from './find.ts';
+import { findContainer, ifFound, isRunning, listContainers } from './find.ts';
+import { requireRunning, untilContainer, watchContainer } from './find.ts';
 import type { RunningContainer } from './find.ts';
 import { runSilently, startIn } from './programs.ts';
 import type { Attachments } from './sessions.ts';
+import { disableRestarts, hasRestartPolicy } from './update-job.ts';
 
 const killMsMax: Ms = 30_000;
 const graceMsMax: Ms = 24 * 3_600_000;
@@ -80,6 +83,48 @@ async function stop(
   throw conflict(`container ${container.id} has not ended after SIGKILL: see 'docker node ls'`);
 }
 
+interface StopOptions {
+  /** Empty = the container's stop signal. */
+  readonly signal: string;
+  readonly graceMs: Ms;
+}
+
+export function stopOptionsOf(request: DockerRequest, { main }: Container): StopOptions {
+  const seconds = request.query.integer('t');
+  const own = main.stopGracePeriodMs ?? stopGracePeriodMs;
+  const graceMs = seconds === undefined ? own : seconds < 0 ? graceMsMax : seconds * 1000;
+  return { signal: signalOf(request) ?? '', graceMs: Math.min(graceMs, graceMsMax) };
+}
+
+/** Its restart policy does not start it again. False if it was not running. */
+export async function stopContainer(
+  request: DockerRequest,
+  container: Container,
+  { signal, graceMs }: StopOptions,
+): Promise<boolean> {
+  if (stateOf(container) === 'exited' || isUnstarted(container)) return false;
+  let now: Container | undefined = container;
+  if (isStandalone(container.spec) && stateOf(container) === 'created') {
+    // As in Docker, a start is completed first. One that takes too long is given up below.
+    const started = untilContainer(request, container, (one) => stateOf(one) !== 'created');
+    await withDeadline(request.clock, killMsMax, 'the start', started).catch(() => undefined);
+  }
+  if (hasRestartPolicy(container) || (isStandalone(container.spec) && !isRunning(container))) {
+    await disableRestarts(request, container);
+    // A restart may be under way: it either runs, or is given up with the run.
+    const settled = untilContainer(
+      request,
+      container,
+      (one) =>
+        !isRunActive(one) || (one.job?.spec?.job?.isRestartDisabled === true && isRunning(one)),
+    );
+    now = await withDeadline(request.clock, killMsMax, 'stopping the container', settled);
+  } else if (!isRunning(container))
+    throw conflict(`container ${container.id} is starting: try again, or use 'docker rm -f'`);
+  if (now !== undefined && isRunning(now)) await stop(request, now, signal, graceMs);
+  return true;
+}
+
 const removeJob = ({ connection }: DockerRequest, { serviceId }: Container): Promise<unknown> =>
   ifFound(connection.call(ControlService.removeService, { ref: serviceId }));
 
@@ -100,9 +145,12 @@ async function wait(request: DockerRequest, attachments: Attachments): Promise<R
   const isOver = (now: Container): boolean => {
     if (now.job?.isRemoving === true && !isRunning(now)) return true;
     if (condition === 'not-running' && isUnstarted(now)) return true;
-    if (stateOf(now) !== 'exited') return false;
-    if (condition === 'removed') return hasRunFlag(now, 'rm');
-    return condition === 'not-running' || stateOf(container) !== 'exited';
+    if (processStateOf(now) !== 'exited')
+      return condition === 'not-running' && stateOf(now) === 'exited';
+    // Not in the middle of `docker restart`.
+    if (condition === 'removed') return now.job?.spec?.job?.ttlMs !== undefined;
+    if (condition === 'not-running' && stateOf(now) === 'exited') return true;
+    return processStateOf(container) !== 'exited' || now.task?.id !== container.task?.id;
   };
   async function* result(): AsyncGenerator {
     let last = first ?? container;
@@ -125,26 +173,25 @@ async function wait(request: DockerRequest, attachments: Attachments): Promise<R
 
 export const stopRoutes = (attachments: Attachments): Routes => ({
   async 'POST /containers/{ref}/stop'(request) {
-    const [name = '', seconds] = [signalOf(request), request.query.integer('t')];
     const container = await findContainer(request);
-    if (!isRunning(container)) {
-      if (stateOf(container) === 'exited' || isUnstarted(container)) return empty(304);
-      throw conflict(`container ${container.id} is starting: try again, or use 'docker rm -f'`);
-    }
-    const own = container.main.stopGracePeriodMs ?? stopGracePeriodMs;
-    const graceMs = seconds === undefined ? own : seconds < 0 ? graceMsMax : seconds * 1000;
-    await stop(request, container, name, Math.min(graceMs, graceMsMax));
+    if (!(await stopContainer(request, container, stopOptionsOf(request, container))))
+      return empty(304);
     await removeIfAsked(request, container);
     return empty(204);
   },
 
   async 'POST /containers/{ref}/kill'(request) {
     const name = signalOf(request) ?? 'SIGKILL';
-    const container = await findRunning(request);
-    if (name === 'SIGKILL') {
-      await stop(request, container, name, 0);
+    const found = await findContainer(request);
+    const container = stateOf(found) === 'restarting' ? found : requireRunning(found);
+    if (name === 'SIGKILL' || !isRunning(container)) {
+      await stopContainer(request, container, { signal: name, graceMs: 0 });
       await removeIfAsked(request, container);
-    } else await send(request, container, name);
+      return empty(204);
+    }
+    if (hasRestartPolicy(container) && name === (container.main.stopSignal || 'SIGTERM'))
+      await disableRestarts(request, container);
+    await send(request, container, name);
     return empty(204);
   },
 
@@ -153,21 +200,26 @@ export const stopRoutes = (attachments: Attachments): Routes => ({
   async 'DELETE /containers/{ref}'(request) {
     if (request.query.flag('link')) throw unsupported('links', 'use a network');
     const container = await findContainer(request);
-    if (isRunning(container)) {
+    const state = stateOf(container);
+    if (state === 'running' || state === 'restarting') {
       if (!request.query.flag('force'))
         throw conflict(
-          `cannot remove container "/${container.name}": container is running: stop the container before removing or force remove`,
+          `cannot remove container "/${container.name}": container is ${state}: stop the container before removing or force remove`,
         );
       // Removing a job stops its task too, also where no signal arrives.
-      await stop(request, container, 'SIGKILL', 0).catch((error: unknown) => {
-        if (container.job === undefined) throw error;
-      });
+      await stopContainer(request, container, { signal: 'SIGKILL', graceMs: 0 }).catch(
+        (error: unknown) => {
+          if (container.job === undefined) throw error;
+        },
+      );
     } else if (container.job === undefined)
       throw unsupported(
         'removing the ended task of a service',
         "the cluster removes it, see 'docker swarm update --task-history-limit'",
       );
     if (container.job !== undefined) await removeJob(request, container);
+    if (request.query.flag('v'))
+      await removeAnonymousVolumes(request, [...container.anonymousVolumes.values()]);
     return empty(204);
   },
 

@@ -16,6 +16,11 @@ import { shownSpec } from '../specs/notes.ts';
 import { textMap } from '../specs/schema.ts';
 import type { DockerMount } from '../specs/schema.ts';
 import { afterRemovals } from './after-removals.ts';
+import {
+  anonymousVolumeOwners,
+  isAnonymousName,
+  removeAnonymousVolumes,
+} from './anonymous-volumes.ts';
 import { isPruned } from './prune-filters.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -37,7 +42,7 @@ const volumeJson = (Name: string, Labels: Labels, volume?: Volume) => ({
   Driver: 'local',
   Mountpoint: '',
   CreatedAt: volume && timeText(volume.meta?.createdAtMs ?? 0),
-  Labels,
+  Labels: isAnonymousName(Name) ? { ...Labels, [anonymousLabel]: '' } : Labels,
   Options: volume?.spec?.options ?? {},
   Scope: volume === undefined ? 'local' : 'global',
 });
@@ -53,13 +58,16 @@ const volumesOf = (task: TaskSpec | undefined): readonly string[] =>
 
 /** The name of a service for each volume that it mounts. Its tasks, also ended ones, tell what its templates mean. */
 async function volumeUsers(
-  { connection }: DockerRequest,
+  request: DockerRequest,
   services: readonly Service[],
 ): Promise<ReadonlyMap<string, string>> {
+  const { connection } = request;
   const kept = services.filter(({ isRemoving }) => !isRemoving);
   const users = new Map(
     kept.flatMap(({ spec }) => volumesOf(spec?.task).map((name) => [name, spec?.name ?? ''])),
   );
+  if (kept.some(({ spec }) => spec?.task?.standalone))
+    for (const [name, owner] of await anonymousVolumeOwners(request)) users.set(name, owner);
   if (!users.keys().some((name) => name.includes('{{'))) return users;
   const ids = new Set(kept.map(({ id }) => id));
   const nodes = new Map((await listNodes(connection)).map((one) => [one.id, one.description]));
@@ -247,7 +255,8 @@ export const volumeRoutes: Routes = {
     return json(volume && clusterVolumeJson(volume), 201);
   },
 
-  async 'POST /volumes/prune'({ connection, query, version }) {
+  async 'POST /volumes/prune'(request) {
+    const { connection, query, version } = request;
     const filters = query.filters(['label', 'label!', 'all']);
     const isAll = filters.flag('all') ?? version < 42;
     const VolumesDeleted: string[] = [];
@@ -261,6 +270,9 @@ export const volumeRoutes: Routes = {
         if (!hasCode(error, 'FAILED_PRECONDITION') && !hasCode(error, 'NOT_FOUND')) throw error;
       }
     }
+    const anonymous = [...(await localVolumes(request)).keys()].filter(isAnonymousName);
+    if (isPruned(filters, { [anonymousLabel]: '' }))
+      VolumesDeleted.push(...(await removeAnonymousVolumes(request, anonymous)));
     return json({ VolumesDeleted, SpaceReclaimed: 0 });
   },
 

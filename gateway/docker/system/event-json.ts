@@ -22,8 +22,12 @@ export const eventFilters = [...types, 'event', 'image', 'label', 'scope', 'type
 
 const endStates = new Set(['complete', 'shutdown', 'failed', 'orphaned']);
 
-/** Undefined for the steps of a task that change nothing about its container. */
-export function containerAction({ action, attributes }: ClusterEvent): string | undefined {
+/** Undefined for events that change nothing about a container. A standalone one lasts as long as its job. */
+export function containerAction({ type, action, attributes }: ClusterEvent): string | undefined {
+  const isStandalone = attributes['standalone'] !== undefined;
+  if (type !== 'task')
+    return isStandalone ? { create: 'create', remove: 'destroy' }[action] : undefined;
+  if (isStandalone && (action === 'starting' || action === 'remove')) return undefined;
   if (action === 'starting') return 'create';
   if (action === 'running') return 'start';
   if (action === 'remove') return attributes['node'] === undefined ? undefined : 'destroy';
@@ -35,15 +39,15 @@ export function containerAction({ action, attributes }: ClusterEvent): string | 
 export function dockerEvent(event: ClusterEvent, labels: Attributes): DockerEvent | undefined {
   const { type, action, id, attributes } = event;
   if (type === 'alert') return undefined;
-  if (type !== 'task') {
-    const removal = type === 'volume' ? 'destroy' : 'remove';
-    const Action = { remove: removal, rotate: 'update' }[action] ?? action;
-    return { Type: type, Action, Actor: { ID: id, Attributes: attributes }, scope: 'swarm' };
-  }
   const Action = containerAction(event);
+  if (type !== 'task' && Action === undefined) {
+    const removal = type === 'volume' ? 'destroy' : 'remove';
+    const own = { remove: removal, rotate: 'update' }[action] ?? action;
+    return { Type: type, Action: own, Actor: { ID: id, Attributes: attributes }, scope: 'swarm' };
+  }
   if (Action === undefined) return undefined;
   const { image = '', exitCode } = attributes;
-  const { [runLabel]: run, ...own } = labels;
+  const { [runLabel]: run = attributes['standalone'], ...own } = labels;
   const name = run === undefined ? `${attributes['name'] ?? ''}.${id}` : event.serviceName;
   const ofTask = {
     'com.docker.swarm.node.id': event.nodeId,

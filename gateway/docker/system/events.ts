@@ -1,8 +1,10 @@
 /** `docker events`. */
 import type { Connection } from '#client/connection';
 import { readEvents } from '#client/events/event-stream';
-import { deferred, hasCode } from '#lib';
+import { deferred, hasCode, withDeadline } from '#lib';
+import type { Ms } from '#lib';
 import { ControlService, mainContainer } from '#proto';
+import type { Attachments } from '../containers/sessions.ts';
 import { badRequest } from '../http/errors.ts';
 import { stream } from '../http/reply.ts';
 import type { Routes } from '../http/route.ts';
@@ -19,6 +21,16 @@ type Labels = Readonly<Record<string, string>>;
 /** Per stream; the oldest are dropped. */
 const rememberedMax = 1_000;
 
+/** `ref`: a task, or the job of a standalone container. */
+async function readLabels(connection: Connection, ref: string, serviceId: string): Promise<Labels> {
+  if (ref === serviceId) {
+    const { service } = await connection.call(ControlService.getService, { ref });
+    return service?.spec?.task?.containers[0]?.labels ?? {};
+  }
+  const { task } = await connection.call(ControlService.getTask, { ref });
+  return mainContainer(task?.serviceName ?? '', task?.spec)?.labels ?? {};
+}
+
 /** Events do not have the labels of a container. For a task that is gone, those last seen for its service are used. */
 function labelReader(
   connection: Connection,
@@ -26,8 +38,7 @@ function labelReader(
   const known = new Map<string, Labels>();
   return async (ref, serviceId) => {
     try {
-      const { task } = await connection.call(ControlService.getTask, { ref });
-      const labels = mainContainer(task?.serviceName ?? '', task?.spec)?.labels ?? {};
+      const labels = await readLabels(connection, ref, serviceId);
       known.delete(serviceId);
       known.set(serviceId, labels);
       if (known.size > rememberedMax) known.delete(known.keys().next().value ?? '');
@@ -50,7 +61,10 @@ const observed = (connection: Connection, onMessage: () => void): Connection => 
   },
 });
 
-export const eventRoutes: Routes = {
+/** Compose ends with a container's `die`, so its output is sent first, for up to this long. */
+const outputMsMax: Ms = 5_000;
+
+export const eventRoutes = (attachments: Attachments): Routes => ({
   async 'GET /events'(request) {
     const { query, connection } = request;
     const filters = query.filters(eventFilters);
@@ -77,12 +91,15 @@ export const eventRoutes: Routes = {
       try {
         for (let next = await first; next.done !== true; next = await events.next()) {
           const { value } = next;
-          const needsLabels =
-            wantsContainers && value.type === 'task' && containerAction(value) !== undefined;
+          const needsLabels = wantsContainers && containerAction(value) !== undefined;
           const labels = needsLabels ? await labelsOf(value.id, value.serviceId) : {};
           const event = dockerEvent(value, labels);
-          if (event !== undefined && matchesEvent(filters, event))
-            yield eventLine(event, value.atMs);
+          if (event === undefined || !matchesEvent(filters, event)) continue;
+          if (event.Action === 'die') {
+            const ended = attachments.outputEnded(request, event.Actor.ID);
+            await withDeadline(request.clock, outputMsMax, 'output', ended).catch(() => undefined);
+          }
+          yield eventLine(event, value.atMs);
         }
       } finally {
         await events.return(undefined);
@@ -90,4 +107,4 @@ export const eventRoutes: Routes = {
     }
     return stream('application/json', lines());
   },
-};
+});

@@ -1,7 +1,7 @@
 import { ClusterError, shortId } from '#lib';
 import type { Clock } from '#lib';
 import { ExecStart, NodeState, OpenExecResponse, StreamHello } from '#proto';
-import { TaskState, TaskStateNames } from '#proto';
+import { TaskState, TaskStateNames, isForCopying } from '#proto';
 import type { Node, Task } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { openStream } from '../../streams/open-stream.ts';
@@ -61,6 +61,12 @@ function requireRunning(task: Task): Task {
   );
 }
 
+function copyingTask(tx: ReadTransaction, { ref, action }: ExecStart): Task | undefined {
+  const isCopy = action?.kind === 'readFiles' || action?.kind === 'writeFiles';
+  const task = isCopy ? tx.get('task', ref) : undefined;
+  return isForCopying(task?.spec) ? task : undefined;
+}
+
 /** Errors name the node by its host name, if it has one. */
 async function requireConnected(
   node: Node | undefined,
@@ -92,7 +98,9 @@ export function execHandlers(options: ControlOptions): Pick<ControlHandlers, 'ex
       await store.readBarrier(signal);
       const { task, node } = store.view((tx) => {
         const isOfTask = start.action?.kind === 'attach' || start.action?.kind === 'signal';
-        const found = isOfTask ? findTask(tx, start.ref) : runningTask(tx, start.ref);
+        const found = isOfTask
+          ? findTask(tx, start.ref)
+          : (copyingTask(tx, start) ?? runningTask(tx, start.ref));
         return { task: found, node: tx.get('node', found.nodeId) };
       });
       options.confinement?.requireExec(task);

@@ -65,7 +65,7 @@ function validateFixedAddresses(spec: ServiceSpec): void {
       'spec.task.networks',
       `duplicate --network ip ${twice}: give each slot its own address`,
     );
-  if (spec.mode?.kind !== 'replicated')
+  if (spec.mode?.kind !== 'replicated' && spec.task?.standalone === undefined)
     throw invalid(
       'spec.task.networks',
       '--network ip= requires --mode replicated: addresses are assigned to slots',

@@ -41,9 +41,31 @@ function validateConfig({ backoffLimit = 0, deadlineMs, ttlMs = 0, schedule }: J
   if (schedule !== undefined) validateSchedule(schedule);
 }
 
+/** Two containers at once would write to the same files. */
+function validateStandalone({ task, mode, job }: ServiceSpec): void {
+  const isSingle =
+    mode?.kind === 'replicatedJob' &&
+    mode.replicatedJob.completions <= 1 &&
+    mode.replicatedJob.maxConcurrent === 1 &&
+    job?.schedule === undefined &&
+    task?.containers.length === 1 &&
+    task.initContainers.length === 0;
+  if (task?.standalone !== undefined && !isSingle)
+    throw invalid(
+      'spec.task.standalone',
+      "a container of 'docker run' cannot have replicas, further containers or a schedule: create a service",
+    );
+  if (task?.standalone === undefined && job?.isRestartDisabled === true)
+    throw invalid(
+      'spec.job.is_restart_disabled',
+      "only a container of 'docker run' can have its restarts disabled: use --restart-condition none",
+    );
+}
+
 /** INVALID_SPEC for the first invalid field. */
 export function validateJob(spec: ServiceSpec): void {
   const { job, mode } = spec;
+  validateStandalone(spec);
   if (spec.mode?.kind !== 'replicatedJob' && spec.mode?.kind !== 'globalJob') {
     if (job === undefined) return;
     throw invalid(

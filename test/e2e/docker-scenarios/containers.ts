@@ -147,7 +147,6 @@ export const scenarios: Scenarios = {
         hostname === at(container, 'Config.Hostname'),
       ]);
     },
-    differs: { 'host name': [false, true] },
   },
   'a container of an image that is given by its ID': {
     async run(s) {

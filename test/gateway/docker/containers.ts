@@ -200,7 +200,6 @@ test.serial(
     ];
     t.like(result, { StatusCode: 3 });
     t.is(await text(output), 'out');
-    await t.throwsAsync(client.getContainer(ran.id).start(), { message: /501.*again/ });
     t.deepEqual((await client.pruneContainers()).ContainersDeleted, [ran.id]);
 
     const HostConfig = { Binds: ['data:/data:ro'], Memory: 1 << 26 };
@@ -225,7 +224,6 @@ test.serial(
 
     const refused = [
       [{ HostConfig: { PidMode: 'host' } }, /HostConfig.PidMode/],
-      [{ HostConfig: { RestartPolicy: { Name: 'always' } } }, /RestartPolicy.*service create/],
       [{ HostConfig: { Binds: ['/a:/b:shared'] } }, /option shared/],
       [{ Domainname: 'example.test' }, /Domainname/],
       [{ Image: 'missing' }, /404.*No such image: missing/],

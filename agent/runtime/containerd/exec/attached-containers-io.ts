@@ -49,6 +49,15 @@ export class AttachedContainers {
     return pipes.paths;
   }
 
+  /** A pipe to which nobody writes. The shim holds both of its ends, so the input stays open without the agent. */
+  async openInput(): Promise<string> {
+    const path = join(this.#options.pipeFolder, 'open-input');
+    const script = 'mkfifo -m 600 "$0" || [ -p "$0" ]';
+    const { exitCode, stderr } = await this.#shell.run(['sh', '-c', script, path]);
+    if (exitCode === 0) return path;
+    throw new ClusterError('RUNTIME_ERROR', `creating a pipe failed: ${stderr.trim()}`);
+  }
+
   /** Cleans up after a failed start. */
   async failed(id: string): Promise<void> {
     const entry = this.#entries.get(id);

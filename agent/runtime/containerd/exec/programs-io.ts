@@ -69,7 +69,7 @@ export class ContainerPrograms implements Programs {
       const { process } = await this.#options.containerd.call(TasksService.get, request, {
         signal,
       });
-      if (process?.status === ProcessStatus.RUNNING) {
+      if (process?.status === ProcessStatus.RUNNING || process?.status === ProcessStatus.CREATED) {
         const root = await RootFolder.open(`/proc/${process.pid}/root`, 'inside');
         // The pid may have been reused by another process in the meantime.
         if (isContainerProcess(id, process.pid)) return root;

@@ -1,0 +1,155 @@
+/** What a cluster adds to the life cycle of containers. `test/e2e/docker-scenarios` compares the rest with dockerd. */
+import test from 'ava';
+import { dockerOf } from '#test/_support/docker';
+import type { DockerClients } from '#test/_support/docker';
+import { scriptedPrograms } from '#test/_support/docker-programs';
+import { poll } from '#test/_support/poll';
+import { SimulatedLab } from '#test/_support/simulated-lab';
+import { TestDaemon } from '#test/_support/test-daemon';
+
+let lab: SimulatedLab;
+let docker: DockerClients;
+
+test.before(async (t) => {
+  t.timeout(300_000);
+  // Signals are sent through the programs' stream.
+  TestDaemon.programs = scriptedPrograms('/nonexistent', () => []);
+  lab = await SimulatedLab.up(3);
+  docker = dockerOf(lab.daemon('host1'));
+  await lab.tsctl(['cluster', 'update', '--task-history-limit', '1']);
+});
+test.after.always(() => lab.close());
+
+interface Inspected {
+  readonly State: { readonly Status: string; readonly ExitCode: number };
+  readonly RestartCount: number;
+}
+
+async function call(line: string, body?: object): Promise<unknown> {
+  const answer = await docker.http(line, body);
+  if (answer.status >= 300) throw new Error(`${line}: ${answer.status} ${answer.text}`);
+  return answer.body;
+}
+
+const inspect = (name: string) => call(`GET /containers/${name}/json`) as Promise<Inspected>;
+
+async function run(name: string, fields: object = {}): Promise<void> {
+  await call(`POST /containers/create?name=${name}`, { Image: 'web:1', ...fields });
+  await call(`POST /containers/${name}/start`);
+}
+
+const hostOf = (name: string): string | undefined => lab.runningOf(name)[0]?.host;
+
+const hostsWithFiles = (): readonly string[] =>
+  lab.hosts.flatMap((host) => [...(lab.daemon(host).runtime?.keptFiles ?? [])].map(() => host));
+
+async function removeAll(...names: readonly string[]): Promise<void> {
+  for (const name of names) await call(`DELETE /containers/${name}?force=1`);
+  await poll('their files are removed', () => hostsWithFiles().length === 0);
+}
+
+const setAvailability = (host: string, value: string): Promise<string> =>
+  lab.tsctl(['node', 'update', '--availability', value, host]);
+
+test.serial(
+  'the containers of a bridge network run on one node, even if the manager takes none',
+  async (t) => {
+    t.timeout(300_000);
+    await call('POST /networks/create', { Name: 'project' });
+    const HostConfig = { NetworkMode: 'project' };
+    await setAvailability('host1', 'pause');
+    await Promise.all(['a', 'b'].map((name) => run(name, { HostConfig })));
+    await setAvailability('host1', 'active');
+    await run('c', { HostConfig });
+    t.not(hostOf('a'), 'host1');
+    t.deepEqual([hostOf('b'), hostOf('c')], [hostOf('a'), hostOf('a')]);
+    const PortBindings = { '80/tcp': [{ HostPort: '8080' }] };
+    await t.throwsAsync(run('d', { HostConfig: { ...HostConfig, PortBindings } }), {
+      message: /create.* 409 .*bridge network project are on node host[23]/,
+    });
+    await removeAll('a', 'b', 'c');
+  },
+);
+
+test.serial(
+  'restarts stay on the node, which keeps the files until the container is removed',
+  async (t) => {
+    t.timeout(300_000);
+    const removed: string[] = [];
+    for (const host of lab.hosts) {
+      const files = lab.daemon(host).runtime?.keptFiles ?? new Set<string>();
+      const remove = files.delete.bind(files);
+      files.delete = (key) => removed.push(key) > 0 && remove(key);
+    }
+    await run('kept', { HostConfig: { RestartPolicy: { Name: 'always' } } });
+    const home = hostOf('kept') ?? '';
+    // The scheduler would prefer the other nodes now.
+    const busy = ['--name', 'busy', '--replicas', '2', '--constraint', `node.hostname==${home}`];
+    await lab.tsctl(['service', 'create', '-d', ...busy, 'web:1']);
+    await call('POST /containers/kept/restart');
+    t.is(hostOf('kept'), home);
+    lab.daemon(home).runtime?.exit(lab.runningOf('kept')[0]?.id ?? '', 0);
+    await poll('it is restarted', async () => {
+      const { State, RestartCount } = await inspect('kept');
+      return State.Status === 'running' && RestartCount === 1;
+    });
+    await setAvailability(home, 'drain');
+    await poll(
+      'it waits for its node',
+      async () => (await inspect('kept')).State.Status === 'restarting',
+    );
+    await setAvailability(home, 'active');
+    await lab.awaitRunning('kept', 1);
+    await call('POST /containers/kept/stop');
+    await call('POST /containers/kept/rename?name=renamed');
+    t.is((await inspect('renamed')).State.Status, 'exited');
+    t.deepEqual([hostsWithFiles(), removed], [[home], []]);
+    const update = await lab.tryTsctl(['service', 'update', '-d', '--image', 'web:2', 'renamed']);
+    t.regex(update.stderr, /would replace the files of container renamed/);
+    await removeAll('renamed');
+  },
+);
+
+test.serial(
+  'a container holds its network from its creation, and its fixed address from its start',
+  async (t) => {
+    t.timeout(300_000);
+    await call('POST /networks/create', {
+      Name: 'fixed',
+      IPAM: { Config: [{ Subnet: '10.91.0.0/24' }] },
+    });
+    const fields = {
+      HostConfig: { NetworkMode: 'fixed', RestartPolicy: { Name: 'always' } },
+      NetworkingConfig: {
+        EndpointsConfig: { fixed: { IPAMConfig: { IPv4Address: '10.91.0.77' } } },
+      },
+    };
+    await run('old', fields);
+    await t.throwsAsync(run('new', fields), {
+      message: /start.*10.91.0.77.* in use by service old/,
+    });
+    await call('POST /containers/old/stop');
+    await call('DELETE /containers/old');
+    await call('POST /containers/new/rename?name=old');
+    await t.throwsAsync(call('DELETE /networks/fixed'), { message: /in use/ });
+    await call('POST /containers/old/start');
+    t.regex(JSON.stringify(await inspect('old')), /"IPAddress":"10.91.0.77"/);
+    await removeAll('old');
+  },
+);
+
+test.serial('a container is not stopped or held up by its health check', async (t) => {
+  t.timeout(300_000);
+  for (const host of lab.hosts)
+    Object.assign(lab.daemon(host).runtime ?? {}, { execOf: () => ({ exitCode: 1 }) });
+  await run('slow', { Healthcheck: { Test: ['CMD', 'false'], Interval: 6e11 } });
+  t.like(await inspect('slow'), { State: { Status: 'running', Health: { Status: 'starting' } } });
+  await run('sick', { Healthcheck: { Test: ['CMD', 'false'], Interval: 1e8, Retries: 1 } });
+  const health = async () => JSON.stringify(await inspect('sick'));
+  await poll('it is unhealthy', async () => (await health()).includes('"unhealthy"'));
+  for (const host of lab.hosts)
+    Object.assign(lab.daemon(host).runtime ?? {}, { execOf: () => ({}) });
+  await poll('it has recovered', async () => (await health()).includes('"healthy"'));
+  t.is((await inspect('sick')).State.Status, 'running');
+  await removeAll('sick', 'slow');
+});
