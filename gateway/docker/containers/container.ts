@@ -167,8 +167,8 @@ export function stateOf(container: Container): 'created' | 'running' | 'restarti
   const state = processStateOf(container);
   if (state === 'exited') return isDueAgain(container) ? 'restarting' : state;
   if (state === 'running' || job === undefined || isUnstarted(container)) return state;
-  // It was stopped before it had a task.
-  if (task === undefined && job.spec?.job?.isRestartDisabled) return 'exited';
+  // It was stopped before it had a process.
+  if (job.spec?.job?.isRestartDisabled && !isRunActive(container)) return 'exited';
   return task?.jobFailures ? 'restarting' : state;
 }
 
