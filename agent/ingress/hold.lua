@@ -11,5 +11,9 @@ core.register_action('hold', { 'http-req' }, function(txn, wait_ms)
   while txn.c:nbsrv(backend) == 0 and txn.f:stopping() == 0 and milliseconds() < deadline do
     -- However many requests wait, all together look at most 5,000 times a second.
     core.msleep(10 + txn.f:fe_conn() // 5)
+    -- After the gap of an update, about 50 a second go on. All at once would overflow a short listen queue.
+    if own_ms and txn.c:nbsrv(backend) > 0 then
+      core.msleep(math.random(0, math.min(20 * txn.f:fe_conn(), 15000)))
+    end
   end
 end, 1)
