@@ -17,7 +17,11 @@ export const command: CommandModule = {
     command.description(
       'DROPPED is the output that nodes removed before they could send it, or that the receiver rejected.',
     );
-    addListFlags(command, ['tsctl log-drain ls', "tsctl log-drain ls --format '{{.Name}} {{.Format}}'"], 'names');
+    addListFlags(
+      command,
+      ['tsctl log-drain ls', "tsctl log-drain ls --format '{{.Name}} {{.Format}}'"],
+      'names',
+    );
     command.action(async (options: ListOptions) => {
       const connection = await cli.connect();
       const { drains } = await connection.call(ControlService.listLogDrains);

@@ -102,6 +102,9 @@ export function readRecordings(topic: string): Record<string, Recording> {
 
 /** An archive of busybox as `box:1`, and as `box:app` with the user `app`. */
 export async function scenarioImages(): Promise<Uint8Array> {
-  const sources = [busyboxImage(['docker.io/library/box:1']), busyboxImage(['docker.io/library/box:app'], { User: 'app' })];
+  const sources = [
+    busyboxImage(['docker.io/library/box:1']),
+    busyboxImage(['docker.io/library/box:app'], { User: 'app' }),
+  ];
   return await ociArchive(await Promise.all(sources.map((one) => buildImage(one))));
 }

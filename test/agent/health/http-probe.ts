@@ -143,7 +143,9 @@ test('redirects are followed on request, to the same host only and not forever',
 
 test("a check of the task's own address names it, and does not try the loopback address", async (t) => {
   const hosts: unknown[] = [];
-  const server = createHttpServer(({ headers }, response) => response.end(hosts.push(headers.host) && ''));
+  const server = createHttpServer(({ headers }, response) =>
+    response.end(hosts.push(headers.host) && ''),
+  );
   const { port } = await listen(t, server);
   const check = async (address: string) => {
     const probe = openNetworkProbe('', address);

@@ -71,7 +71,9 @@ test('a new service whose container keeps crashing fails its deployment', (t) =>
 
 test('restarts count towards the back-off limit of a job, unless only sidecars are restarted', (t) => {
   const failures = (condition: RestartCondition): number => {
-    const spec = wire.TaskSpec.create({ containerRestart: wire.RestartPolicy.create({ condition }) });
+    const spec = wire.TaskSpec.create({
+      containerRestart: wire.RestartPolicy.create({ condition }),
+    });
     const task = aTask({ spec, jobFailures: 1, status: crashed({ state: TaskState.RUNNING }, 2) });
     return failuresOf({ key: '1', number: 1, nodeId: '', tasks: [task] });
   };
