@@ -190,6 +190,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
 
   // allowFrom only opens the service itself to others.
   fields(proto.ServiceSpec, 'allowFrom startOrder volumeLoss', {}, 'name labels'),
+  fields(proto.AutomaticUpdate, 'updateOrder rollbackOrder failureAction'),
   // Who owns a name is checked for every caller, in ingress/route-conflicts.ts.
   fields(
     proto.Route,
