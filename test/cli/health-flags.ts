@@ -44,7 +44,7 @@ test('every flag sets its field, and none is set without flags', (t) => {
   const httpTest = (value: string) => healthOf(create(parsed('--health-http', value)))?.test;
   t.deepEqual(httpTest('8080/ready?a=b'), {
     kind: 'http',
-    http: { port: 8080, path: '/ready?a=b', isHttps: false, headers: [] },
+    http: { port: 8080, path: '/ready?a=b', isHttps: false, followsRedirects: false, headers: [] },
   });
   t.like(httpTest('/'), { kind: 'http', http: { port: 0, path: '/' } });
   t.deepEqual(healthOf(create(parsed('--health-tcp', '5432')))?.test, {
@@ -61,7 +61,7 @@ test('headers are replaced and removed by name, and outlast a change of the requ
   const flags = { healthHttp: '80/up', healthHeaderAdd: ['host: c'], healthHeaderRm: ['x-KEY'] };
   t.deepEqual(healthOf(changedSpec(first, flags, {}))?.test, {
     kind: 'http',
-    http: { port: 80, path: '/up', isHttps: false, headers: ['host: c'] },
+    http: { port: 80, path: '/up', isHttps: false, followsRedirects: false, headers: ['host: c'] },
   });
   t.throws(() => create(parsed('--ready-header', 'Host: a')), {
     message: '--ready-header needs --ready-http or --ready-https',

@@ -25,7 +25,8 @@ function editCheck(
     // Any other setting re-enables the image's check.
     const test = present.test?.kind === 'isDisabled' ? undefined : present.test;
     const check: HealthCheck = { ...present, test, ...changes };
-    const isEmpty = Object.values(check).every((value) => value === undefined);
+    const { usesTaskAddress: _, ...settings } = check;
+    const isEmpty = Object.values(settings).every((value) => value === undefined);
     return { ...rest, ...(isEmpty ? {} : { [field]: check }) } as ContainerSpec;
   });
 }
