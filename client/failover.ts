@@ -16,7 +16,7 @@ export interface Attempt {
 
 /** Methods that change nothing. A test compares them with the managers' table. */
 export const isRead = (path: string): boolean =>
-  /\/(?:(?:Get|List|Read|Find|Resolve|Check|Explain|Diagnose|Probe)[A-Z]\w*|Watch\w*|ServiceLogs|PlanChanges|Simulate|BackupCluster|WhoAmI|CanI)$/.test(
+  /\/(?:(?:Get|List|Read|Find|Resolve|Check|Explain|Diagnose|Probe)[A-Z]\w*|Watch\w*|ServiceLogs|PlanChanges|Simulate|BackupCluster|ShowSecret|WhoAmI|CanI)$/.test(
     path,
   );
 
