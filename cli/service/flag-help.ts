@@ -296,7 +296,7 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'give the service another name on its networks',
     add: 'add or update a name of the service',
     details:
-      ': NAME, name=NAME,target=HOST, or name=NAME,type=own-vip|headless|headless-all with the optional fields task-prefix=PREFIX, slot=N and port=PORT:TARGET',
+      ': NAME, name=NAME,target=HOST, or name=NAME,type=TYPE, which is own-vip, headless or headless-all, with the optional fields task-prefix=PREFIX, slot=N and port=PORT:TARGET',
     remove: 'remove a name of the service',
   },
   '--allow-from <service>': {
