@@ -67,6 +67,7 @@ test('JSON output has enum names and omits empty fields', (t) => {
     id: 'a',
     isLost: false,
     usesNames: false,
+    usesSelectors: false,
     jobFailures: 0,
     jobRun: 0,
     slot: 0,

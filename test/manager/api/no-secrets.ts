@@ -16,8 +16,14 @@ const mark = 'CONFIDENTIAL';
 const hidden = Buffer.from(mark);
 const registryAuth = RegistryAuth.create({ username: 'ann', password: mark, identityToken: mark });
 
-/** Methods whose purpose is to return tokens and keys. */
-const revealing = ['getJoinTokens', 'rotateJoinToken', 'getUnlockKey', 'rotateUnlockKey'];
+/** Methods whose purpose is to return tokens, keys and secrets. */
+const revealing = [
+  'getJoinTokens',
+  'rotateJoinToken',
+  'getUnlockKey',
+  'rotateUnlockKey',
+  'showSecret',
+];
 
 /** Names and ids of the objects below. */
 const refs = ['', 'web', 'other', 'password', 'shop', 't1', 'n1', 'registry.example'];

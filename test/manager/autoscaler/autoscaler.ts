@@ -313,7 +313,7 @@ test('an update at 0 replicas is monitored, and rolled back if its task fails', 
 test('requests that pile up before a version that crashes start no more tasks', async (t) => {
   const world = await idle();
   world.cluster.breakImage('app:bad');
-  await world.update({ image: 'app:bad' });
+  await world.update({ image: 'app:bad', updateFailureAction: 'pause' });
   await world.advance(5 * minute);
   t.is(world.replicas, 1, 'it stays, so that its failure is seen');
   world.sendRequests(() => 200);

@@ -55,7 +55,7 @@ const needsHost = /^PERMISSION_DENIED: .* needs the host permission: .*--host-ac
 const needsRole = /^PERMISSION_DENIED: .*deployer/;
 const hidden = /^NOT_FOUND: /;
 /** No agent is connected, so this is how far an allowed call gets. */
-const reachesNode = /^UNAVAILABLE: .*(?:not connected|no node can distribute)/;
+const reachesNode = /^UNAVAILABLE: .*(?:not connected|no node is connected|no node can distribute)/;
 
 const sharedWith = (stacks: string) => ({ 'tessera.io/shared-with': stacks });
 const image = (name: string): Shape => ({ container: { image: name } });
