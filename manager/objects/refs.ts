@@ -1,6 +1,6 @@
 /** Finds objects by id, unique id prefix, or name. */
 import { ClusterError, hasCode, shortId } from '#lib';
-import { NodeState } from '#proto';
+import { NodeState, kindLabel, nameLabel } from '#proto';
 import type { Cluster, Config, Network, Node, Secret, Service, Stack, Task, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
 import { quoted } from '#spec/validation';
@@ -87,6 +87,18 @@ function serviceAdvice(tx: ReadTransaction, ref: string): string | undefined {
     if (stack !== undefined && spec?.name === `${stack}_${ref}`) names.push(spec.name);
   }
   return names.length === 0 ? undefined : `do you mean ${names.slice(0, 3).join(' or ')}?`;
+}
+
+/** The pods of a StatefulSet are counted from 0, and its tasks from 1. `ref`: as in `db-0` or `shop_db-0`. */
+function podAdvice(tx: ReadTransaction, ref: string): string | undefined {
+  const [, set, index] = /^(.+)-(\d{1,6})$/.exec(ref) ?? [];
+  if (set === undefined) return undefined;
+  const names = [...tx.list('service')].flatMap(({ spec }) =>
+    spec?.labels[kindLabel] === 'StatefulSet' && [spec.name, spec.labels[nameLabel]].includes(set)
+      ? `${spec.name}.${Number(index) + 1}`
+      : [],
+  );
+  return names.length === 0 ? undefined : `that pod is the task ${names.slice(0, 3).join(' or ')}`;
 }
 
 /** NOT_FOUND, AMBIGUOUS_NAME, or INVALID_ARGUMENT for an empty `ref`. */
@@ -224,7 +236,7 @@ export function findScope(
     const guest = findGuest(tx, ref);
     const advice =
       guest === undefined
-        ? (serviceAdvice(tx, ref) ?? "see 'tsctl service ls'")
+        ? (serviceAdvice(tx, ref) ?? podAdvice(tx, ref) ?? "see 'tsctl service ls'")
         : `it is a container of service ${guest.service}: use e.g. 'tsctl exec -c ${guest.container} ${guest.service} sh'`;
     throw new ClusterError('NOT_FOUND', `service or task ${quoted(ref)} not found: ${advice}`);
   }

@@ -1,6 +1,6 @@
 /** A chart's notes print commands of kubectl, which do not work here. This finds Tessera's for them. */
 import type { StackSpec } from '#proto';
-import { hookLabel, keyLabel, nameLabel } from '../namespace.ts';
+import { hookLabel, keyLabel, kindLabel, nameLabel } from '../namespace.ts';
 
 const wordsOf = (line: string): readonly string[] => line.split(/[^\w.-]+/);
 
@@ -24,6 +24,24 @@ function serviceIn(line: string, { services }: StackSpec): string {
   return (named ?? (own.length === 1 ? own[0] : undefined))?.name ?? 'SERVICE';
 }
 
+/** A pod of a StatefulSet is a certain task, since only one of them may be the primary. */
+function targetIn(line: string, spec: StackSpec): string {
+  const pods = wordsOf(line).map((word) => /^(.+)-(\d{1,6})$/.exec(word) ?? []);
+  for (const [, set, index] of pods) {
+    const found = spec.services.find(
+      ({ labels }) => labels[kindLabel] === 'StatefulSet' && labels[nameLabel] === set,
+    );
+    if (found !== undefined) return `${found.name}.${Number(index) + 1}`;
+  }
+  return serviceIn(line, spec);
+}
+
+function containerFlagIn(line: string): string {
+  const [own = ''] = line.split(' -- ');
+  const name = /\s(?:-c|--container)[ =]([\w-]+)/.exec(own)?.[1];
+  return name === undefined ? '' : ` -c ${name}`;
+}
+
 /** `line`: what follows `kubectl`. */
 function commandsFor(line: string, spec: StackSpec): readonly string[] {
   const words = wordsOf(line);
@@ -36,9 +54,9 @@ function commandsFor(line: string, spec: StackSpec): readonly string[] {
     // Notes run the application's own image as a client.
     case 'run':
     case 'exec':
-      return [`tsctl exec -it ${serviceIn(line, spec)} sh`];
+      return [`tsctl exec -it${containerFlagIn(line)} ${targetIn(line, spec)} sh`];
     case 'logs':
-      return [`tsctl service logs ${serviceIn(line, spec)}`];
+      return [`tsctl service logs ${targetIn(line, spec)}`];
     case 'port-forward':
       return [
         'tsctl route ls    # there is no port-forward: enable the Ingress, or use a NodePort Service',

@@ -20,7 +20,10 @@ test("notes get Tessera's command for each of kubectl", (t) => {
     "kubectl -n prod get secrets/db \\\n -o jsonpath='{.data.tls\\.key}'":
       'tsctl secret show shop_db.tls.key',
     'kubectl get secret other -o yaml': 'tsctl secret ls',
-    'kubectl exec -it db-0 -- bash': 'tsctl exec -it shop_db sh',
+    'kubectl exec -it db-0 -- bash': 'tsctl exec -it shop_db.1 sh',
+    'kubectl exec db-1 -c db -- sh -c ls': 'tsctl exec -it -c db shop_db.2 sh',
+    'kubectl exec sts/db -- sh -c ls': 'tsctl exec -it shop_db sh',
+    'kubectl logs db-2': 'tsctl service logs shop_db.3',
     'kubectl logs -f deploy/ui': 'tsctl service logs shop_ui',
     'kubectl logs $POD': 'tsctl service logs SERVICE',
     'kubectl get svc -w ui': 'tsctl stack services shop',

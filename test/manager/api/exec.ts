@@ -110,6 +110,16 @@ test('exec enters the container of the service itself, not the first guest, when
   t.deepEqual(asked, ['vpn', '']);
 });
 
+test('the error for the name of a pod names its task', async (t) => {
+  const { open, store } = await make();
+  const labels = { 'io.kubernetes.kind': 'StatefulSet', 'io.kubernetes.name': 'pg' };
+  const spec = ServiceSpec.create({ name: 'shop_pg', labels });
+  await store.update((tx) => tx.create('service', Service.create({ id: 's1', spec })));
+  t.regex(await refusal(open('pg-0')), /that pod is the task shop_pg\.1$/);
+  t.regex(await refusal(open('shop_pg-1')), /that pod is the task shop_pg\.2$/);
+  t.regex(await refusal(open('other-0')), /see 'tsctl service ls'$/);
+});
+
 test('the error for a Compose service that runs as a container of another service names that service', async (t) => {
   const { open, store } = await make();
   const task = TaskSpec.create({
