@@ -162,6 +162,31 @@ test('tsctl why reports that a task is waiting for a health check, or is unhealt
   t.true(words(unready).details.includes('error: not ready: refused'));
 });
 
+test('tsctl why names the init container for which a task waits', (t) => {
+  const snapshot = { node: () => undefined, nodeName: () => 'host1' } as unknown as ClusterSnapshot;
+  const spec = TaskSpec.create({
+    initContainers: [
+      ContainerSpec.create({ name: 'proxy', isSidecar: true }),
+      ...['first', 'second'].map((name) => ContainerSpec.create({ name })),
+    ],
+  });
+  const reason = (exitCode: number | undefined): string => {
+    const containers = [
+      { name: 'proxy' },
+      { name: 'first', exitCode: 0 },
+      { name: 'second', exitCode },
+    ];
+    const status = TaskStatus.create({
+      state: STARTING,
+      containers: containers.map((one) => ContainerStatus.create(one)),
+    });
+    const task = { ...taskOf('t1', { nodeId: 'n1' }), spec, status };
+    return describeState(snapshot, { task, slot: [task] }).reason;
+  };
+  t.is(reason(undefined), 'waiting for the init container second to complete on host1');
+  t.is(reason(0), 'starting containers on host1');
+});
+
 /** A service with tasks that take 11 minutes to start, and an update of it. */
 async function updated(startPeriodMs: number): Promise<OrchestrationWorld> {
   const world = new OrchestrationWorld();

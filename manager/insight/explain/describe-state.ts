@@ -93,7 +93,13 @@ function reasonOf(snapshot: ClusterSnapshot, taskInSlot: TaskInSlot): string {
   }
 }
 
-function startingReason({ status }: Task, node: string): string {
+function startingReason({ spec, status }: Task, node: string): string {
+  const init = spec?.initContainers.find(
+    ({ name, isSidecar }) =>
+      !isSidecar && status?.containers.some((one) => one.name === name && one.exitCode !== 0),
+  );
+  if (init !== undefined)
+    return `waiting for the init container ${init.name} to complete on ${node}`;
   const isAwaited = (kind: 'health' | 'readiness'): boolean =>
     status?.containers.some(
       ({ [kind]: check }) => check !== undefined && check.state !== HealthState.HEALTHY,
