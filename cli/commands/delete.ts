@@ -96,7 +96,12 @@ async function deleteObjects(cli: Cli, options: Options): Promise<void> {
       'NOT_FOUND',
       `stack ${stack} has no ${missing.join(', ')}: check --namespace and --name, or add --ignore-not-found`,
     );
-  if (titles.length === 0) return;
+  if (titles.length === 0) {
+    // They may be in another stack of the namespace.
+    if (options.quiet !== true)
+      cli.terminal.out(`Nothing was deleted: stack ${stack} has none of these objects\n`);
+    return;
+  }
   const spec = stackAfter(cli, applied, []);
   const files = [
     ...partsOf(applied, 'Secret', existing.secrets).map((one) => ['secret', one] as const),
