@@ -109,6 +109,9 @@ export function manifestStack(
   };
   const converted = convertManifests(manifests, { ...options, warn, rolesFlag: '--ignore-roles' });
   for (const text of converted.warnings) warn(text);
+  // A deletion has only earlier objects.
+  if (manifests.some(({ file }) => file !== earlierFile))
+    for (const text of converted.differences) warn(text);
   const action = isDeployed ? 'upgrade' : 'install';
   const spec = withHooks(converted.spec, converted.hooks, { action, awaitsHealth: false, warn });
   return withPolicies(spec, converted, false);

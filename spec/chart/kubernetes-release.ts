@@ -242,6 +242,7 @@ export function kubernetesStack(
     true,
   );
   if (state === undefined) return spec;
+  for (const text of converted.differences) warn(text);
   const stored = filesOf(state);
   const once = new Set(
     converted.installedOnce

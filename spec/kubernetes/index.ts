@@ -7,6 +7,7 @@ import { together } from '../compose/problem.ts';
 import { stackLabel } from '../stack-label.ts';
 import { checkedStack, requireNoInnerConflict } from '../validation/index.ts';
 import type { Context, Existing, KubernetesObject, Made, Workload } from './context.ts';
+import { differenceWarnings } from './differences.ts';
 import { checkHook, eventsOf, hookOf, isHook, isInstalledOnce, isKept, isTest } from './hooks.ts';
 import type { Hook } from './hooks.ts';
 import { namespaceOf, selectObjects, supportTables } from './kinds.ts';
@@ -14,6 +15,7 @@ import { convertIngresses } from './network/ingress.ts';
 import { joinNamespaces } from './network/namespaces.ts';
 import { convertPolicies } from './network/policies.ts';
 import { reachOf, serviceWith } from './network/reach.ts';
+import type { Reach } from './network/reach.ts';
 import { convertServices } from './network/services.ts';
 import { jsonOf } from './read/documents.ts';
 import type { Manifest } from './read/documents.ts';
@@ -51,6 +53,8 @@ export interface PartName {
 
 export interface ConvertedManifests extends ConvertedStack {
   readonly namespace: string;
+  /** Warnings for a deployment, about behaviour that the author of the manifests cannot change. */
+  readonly differences: readonly string[];
   /** In the order in which Helm runs them. */
   readonly hooks: readonly Hook[];
   /** Made from objects with `helm.sh/resource-policy: keep`. */
@@ -139,6 +143,7 @@ function validate(spec: StackSpec, parts: readonly Made<PartName>[]): void {
 }
 
 interface Parts {
+  readonly reaches: readonly Reach[];
   readonly services: readonly Made<ServiceSpec>[];
   readonly volumes: readonly Made<StackSpec['volumes'][number]>[];
   readonly secrets: readonly Made<StackSpec['secrets'][number]>[];
@@ -169,10 +174,11 @@ function convertObjects(context: Context, options: ManifestOptions, report: Repo
     object: reach.workload.object,
     made: serviceWith(reach, context.namespace),
   }));
-  return { services, volumes, configs, secrets: [...secrets, ...certificates] };
+  return { reaches, services, volumes, configs, secrets: [...secrets, ...certificates] };
 }
 
-function assemble({ stack, namespace }: Context, parts: Parts, report: Report): ConvertedManifests {
+function assemble(context: Context, parts: Parts, report: Report): ConvertedManifests {
+  const { stack, namespace } = context;
   for (const { object, made } of parts.services.filter((one) => isTest(one.object)))
     report.attempt(object, () => {
       const part = { object, made: { type: 'service', name: made.name } } as const;
@@ -212,6 +218,7 @@ function assemble({ stack, namespace }: Context, parts: Parts, report: Report): 
   return {
     spec,
     warnings: report.warnings,
+    differences: differenceWarnings({ ...context, reaches: parts.reaches }),
     namespace,
     hooks,
     kept: madeOf(names.filter(({ object }) => isKept(object))),

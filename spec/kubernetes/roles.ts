@@ -39,13 +39,20 @@ export interface Bound {
   readonly grant: string;
 }
 
-export function bindingOf({ pod }: Workload, context: Context): Bound | undefined {
-  const names = [pod.get('serviceAccountName').text(), pod.get('serviceAccount').text()];
-  const account = names.find(Boolean) ?? 'default';
-  const hasToken =
-    pod.get('automountServiceAccountToken').boolean() ??
-    context.find('ServiceAccount', account)?.root.get('automountServiceAccountToken').boolean();
-  if (hasToken === false) return undefined;
+const accountOf = ({ pod }: Workload): string =>
+  [pod.get('serviceAccountName').text(), pod.get('serviceAccount').text()].find(Boolean) ??
+  'default';
+
+/** Whether Kubernetes would give its pods the files of their service account. */
+export function mountsToken(workload: Workload, { find }: Context): boolean {
+  const key = 'automountServiceAccountToken';
+  const account = find('ServiceAccount', accountOf(workload));
+  return workload.pod.get(key).boolean() ?? account?.root.get(key).boolean() ?? true;
+}
+
+export function bindingOf(workload: Workload, context: Context): Bound | undefined {
+  if (!mountsToken(workload, context)) return undefined;
+  const account = accountOf(workload);
   for (const binding of context.all('RoleBinding', 'ClusterRoleBinding')) {
     const subjects = binding.root.get('subjects').items();
     if (!subjects.some((subject) => isSubject(subject, account, context.namespace))) continue;

@@ -67,6 +67,11 @@ const hook = (name: string, events: string, weight = 0): string =>
 const fromSecret = (name: string): string =>
   `env: [{name: PASSWORD, valueFrom: {secretKeyRef: {name: ${name}, key: password} } }]`;
 
+const withoutDifferences = <T extends { readonly stderr: string }>(result: T): T => ({
+  ...result,
+  stderr: result.stderr.replace(/^tsctl: warning: differs from Kubernetes: .*\n/m, ''),
+});
+
 async function specsOf(stack: string): Promise<Record<string, ServiceSpec>> {
   const { services } = await listServices(connection);
   return Object.fromEntries(
@@ -104,13 +109,13 @@ test('long: a second file adds to the first, until --prune', async (t) => {
   });
   const apply = (file: string, ...flags: string[]) =>
     lab.tryTsctl(['apply', '-f', at(file), '-n', 'shop', ...flags]);
-  t.like(await apply('all/web.yaml', '--dry-run'), { code: 2, stderr: '' });
+  t.like(withoutDifferences(await apply('all/web.yaml', '--dry-run')), { code: 2, stderr: '' });
   t.deepEqual(await specsOf('shop'), {});
-  t.like(await apply('all/web.yaml', '-d'), { code: 0, stderr: '' });
+  t.like(withoutDifferences(await apply('all/web.yaml', '-d')), { code: 0, stderr: '' });
   await lab.tsctl(['service', 'scale', '-d', 'shop_web=2']);
   await lab.tsctl(['secret', 'rotate', 'shop_key.password', at('two')]);
-  t.like(await apply('all/service.yaml', '-d'), { code: 0, stderr: '' });
-  t.like(await apply('cache.yaml', '-d'), { code: 0, stderr: '' });
+  t.like(withoutDifferences(await apply('all/service.yaml', '-d')), { code: 0, stderr: '' });
+  t.like(withoutDifferences(await apply('cache.yaml', '-d')), { code: 0, stderr: '' });
   t.like(await specsOf('shop'), {
     shop_web: {
       endpoint: { dnsNames: [{ name: 'front' }] },
@@ -290,7 +295,7 @@ test('a node port that the cluster chose is not moved in silence', async (t) => 
     'green.yaml': front('green'),
   });
   const apply = (file: string) => lab.tryTsctl(['apply', '-d', '-f', at(file), '-n', 'two-tone']);
-  t.like(await apply('blue.yaml'), { stderr: '' });
+  t.like(withoutDifferences(await apply('blue.yaml')), { stderr: '' });
   await poll('a port', async () =>
     /:300\d\d/.test(await lab.tsctl(['stack', 'services', 'two-tone'])),
   );
@@ -357,6 +362,7 @@ test('long: a post-upgrade hook does not wait for pods that may need it, and new
   });
   await lab.tsctl(['chart', 'install', 'flow', chart]);
   const { stderr } = await lab.tryTsctl(['chart', 'upgrade', '-d', 'flow', chart]);
+  t.regex(stderr, /differs from Kubernetes: /);
   t.regex(stderr, /flow_flow-job-a gets the new data of secret flow_key.password/);
   const { dependsOn = [] } = (await specsOf('flow'))['flow_flow-job-b'] ?? {};
   t.deepEqual(
@@ -419,7 +425,7 @@ test('long: delete removes the named objects for good, keeps volumes, and refuse
       ...verb.split(' '),
       ...['-n', 'gone', ...names.flatMap((name) => ['-f', at(`${name}.yaml`)])],
     ]);
-  await run('apply -d', 'web', 'key', 'data');
+  t.regex((await run('apply -d', 'web', 'key', 'data')).stderr, /differs from Kubernetes: changed/);
   t.is(await lab.tsctl(['secret', 'show', 'gone_key.password']), 'one');
   t.is(await lab.tsctl(['secret', 'show', 'gone_key.empty']), '');
   t.regex((await run('delete', 'web', 'cache')).stderr, /stack gone has no Deployment\/cache/);
@@ -432,6 +438,10 @@ test('long: delete removes the named objects for good, keeps volumes, and refuse
   });
   t.regex(deleted.stderr, /the volume gone_data stays/);
   t.deepEqual([await specsOf('gone'), await secretsOf('gone')], [{}, {}]);
+  t.regex(
+    (await run('delete --ignore-not-found', 'web')).stdout,
+    /^Nothing was deleted: stack gone/,
+  );
   await run('apply', 'cache');
   t.deepEqual([Object.keys(await specsOf('gone')), await secretsOf('gone')], [['gone_cache'], {}]);
   t.regex(await lab.tsctl(['volume', 'ls']), /gone_data/);
@@ -511,7 +521,7 @@ test('a StatefulSet keeps its claim templates, and takes no name in silence', as
     (await apply('2.yaml')).stderr,
     /without the data in set_data-x-0.*'tsctl service rm set_x'/,
   );
-  t.like(await apply('1.yaml'), { code: 0, stderr: '' });
+  t.like(withoutDifferences(await apply('1.yaml')), { code: 0, stderr: '' });
   await lab.tsctl(['service', 'rm', 'set_x']);
   t.like(await apply('2.yaml'), { code: 0 });
 });

@@ -28,7 +28,7 @@ export interface ConvertedPod {
 }
 
 /** On the first container, so that new labels or annotations replace the tasks. Charts rely on that for their checksums. */
-const metadataLabel = 'io.kubernetes.metadata-digest';
+export const metadataLabel = 'io.kubernetes.metadata-digest';
 
 function hooksOf(hook: Field): readonly LifecycleHook[] {
   const command = hook.get('exec', 'command').texts();

@@ -6,7 +6,7 @@ import { kindLabel } from '../../namespace.ts';
 import type { Context, KubernetesObject } from '../context.ts';
 import { isMadeFrom } from '../storage/part-names.ts';
 
-const liveOf = (context: Context, { kind, name }: KubernetesObject): Service | undefined =>
+export const liveOf = (context: Context, { kind, name }: KubernetesObject): Service | undefined =>
   context.existing?.services?.find(
     ({ spec }) => spec?.labels[kindLabel] === kind && isMadeFrom(context, name, spec.labels),
   );
