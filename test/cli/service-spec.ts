@@ -28,6 +28,7 @@ test('a service with only an image has one replica and default settings', (t) =>
         },
       ],
       forceUpdate: 0,
+      hasServiceLinks: false,
       isAtMostOne: false,
       isPidShared: false,
     },

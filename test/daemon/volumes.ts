@@ -239,6 +239,7 @@ test('the node with the data writes backups into an S3-compatible store, and res
     await tsctl('volume', 'backups', 'db'),
     /^s3:..backups.auto.db-\S+ .* \d\S*B +this volume$/m,
   );
+  t.false((await tsctl('volume', 'backups', '--format', 'json', 'db')).includes(s3Keys.secretKey));
   // Uses the credentials from the schedule.
   t.regex(
     await tsctl('volume', 'backup', 'db', 's3://backups/db.tar.gz'),

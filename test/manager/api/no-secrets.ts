@@ -130,7 +130,8 @@ test('no response contains a secret', async (t) => {
     }
   }
   const silent = all.map(([name]) => name).filter((name) => isRead(name) && !answered.has(name));
-  t.deepEqual(silent, revealing.filter(isRead));
+  // Listing backups needs a node that answers: test/daemon/volumes.ts.
+  t.deepEqual(silent, [...revealing.filter(isRead), 'listVolumeBackups']);
 });
 
 test('watches contain no secrets', async (t) => {
