@@ -17,7 +17,7 @@ export interface ProviderOptions {
   readonly clientId?: string;
   readonly clientSecretFile?: string;
   readonly dashboardClientId?: string;
-  readonly dashboardClientSecretFile?: string;
+  readonly dashboardSecretFile?: string;
   readonly scope?: readonly string[];
   readonly groupsClaim?: string;
   readonly ca?: string;
@@ -34,7 +34,7 @@ export function addProviderFlags(command: Command): void {
       '--dashboard-client-id <id>',
       'ID of a second client for logins to the dashboard (default: the same client)',
     )
-    .option('--dashboard-client-secret-file <file>', "file with that client's secret")
+    .option('--dashboard-secret-file <file>', "file with that client's secret")
     .option(
       '--scope <scope>',
       'scope to ask for (repeatable; default: profile, email, and groups and offline_access if offered)',
@@ -55,11 +55,11 @@ export async function providerFields(
   const { clientId, clientSecretFile, scope, groupsClaim, ca } = options;
   const secret =
     clientSecretFile && (await readInput(cli, '--client-secret-file', clientSecretFile));
-  const { dashboardClientId, dashboardClientSecretFile: dashboardFile } = options;
+  const { dashboardClientId, dashboardSecretFile: dashboardFile } = options;
   if ([clientSecretFile, dashboardFile, ca].filter((path) => path === '-').length > 1)
     throw new UsageError('only one file can be read from standard input');
   const dashboardSecret =
-    dashboardFile && (await readInput(cli, '--dashboard-client-secret-file', dashboardFile));
+    dashboardFile && (await readInput(cli, '--dashboard-secret-file', dashboardFile));
   return {
     ...(dashboardClientId !== undefined && { dashboardClientId }),
     ...(dashboardSecret !== undefined && { dashboardClientSecret: dashboardSecret.trim() }),

@@ -119,7 +119,7 @@ test('people log in, have the roles of their groups, and lose them at the provid
   await writeFile(secretFile, `${clientSecret}\n`);
   await admin(`auth-provider update sso ${flags}`);
   await admin(
-    `auth-provider update sso --dashboard-client-id web --dashboard-client-secret-file ${secretFile}`,
+    `auth-provider update sso --dashboard-client-id web --dashboard-secret-file ${secretFile}`,
   );
   await admin('auth-provider update sso --groups-claim groups');
   t.regex(await admin('auth-provider ls --format json'), /"dashboardClientId": ?"web"/);
