@@ -47,7 +47,9 @@ function readinessChangedAtMs({ status }: Task): Ms {
 }
 
 function isFromUpdate(service: Service, task: Task): boolean {
-  if (task.specVersion !== service.specVersion) return false;
+  // During a rollback, the young tasks of another version are those of the update that has failed.
+  if (task.specVersion !== service.specVersion)
+    return updateStateOf(service) === UpdateState.ROLLBACK_STARTED;
   if (isUpdating(service) || isUpdatePaused(service)) return true;
   return createdAtMs(task) <= (service.updateStatus?.completedAtMs ?? 0);
 }

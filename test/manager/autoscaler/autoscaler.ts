@@ -49,6 +49,11 @@ for (const [name, curve] of Object.entries(curves)) {
   });
 }
 
+test('the tasks of a version that is being rolled back are no reason to grow', async (t) => {
+  const crashing = curves['a new version that crashes'];
+  t.deepEqual(crashing && (await runCurve(crashing, 718_387_419)), []);
+});
+
 test('long: a daily wave over two days, with changes of leader', async (t) => {
   t.timeout(10 * minute);
   const first = Number(process.env['SEED'] ?? 1);
