@@ -3,6 +3,7 @@ import { StackChangeKind } from '#proto';
 import type { DeployStackRequest, StackChange, StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '#client/connection';
+import { requireOpenRoutes } from '#client/stack/closed-routes';
 import { followStack } from '#client/stack/follow-stack';
 import { deploymentFailure, lateStackWarnings, startDeployment } from '#client/stack/deploy-stack';
 import type { StartedDeployment } from '#client/stack/deploy-stack';
@@ -61,4 +62,5 @@ export async function deployStack(
   if (isDetached) return;
   await awaitDeployment(cli, connection, started, isQuiet);
   for await (const warning of lateStackWarnings(connection, started)) warn(warning);
+  if (!cli.signal.aborted) await requireOpenRoutes(cli, connection, spec);
 }
