@@ -9,6 +9,16 @@ import { unpackedArchive } from '#archive/tar-io';
 import { ClusterError, messageOf } from '#lib';
 import { temporaryPathOf, outputTarget, syncFolderOf, copyOwnerAndMode } from '#lib/output-file-io';
 
+function targetOf(path: string): ReturnType<typeof outputTarget> {
+  try {
+    return outputTarget(path);
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    const why = isMissing ? 'its folder does not exist on this machine' : messageOf(error);
+    throw new ClusterError('FAILED_PRECONDITION', `${path}: ${why}`, { cause: error });
+  }
+}
+
 /** A regular file is replaced atomically, and only its owner can read it. Returns the number of bytes written. */
 export async function saveArchive(
   path: string,
@@ -27,7 +37,7 @@ export async function saveArchive(
     await pipeline(source, counted, process.stdout, { end: false });
     return bytes;
   }
-  const target = outputTarget(path);
+  const target = targetOf(path);
   if (target.kind === 'stream') {
     await pipeline(source, packer, counted, createWriteStream(target.path, { flags: 'a' }));
     return bytes;

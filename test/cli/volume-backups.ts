@@ -169,3 +169,10 @@ test('volume ls and inspect show that the data is missing on its node', async (t
   t.is(await printed('volume ls --format {{.Node}}'), 'host1\n');
   t.regex(await printed('volume inspect --pretty db'), /^Data: +missing: .* put \/v\/v1 back/m);
 });
+
+test('a backup into a missing folder says so', async (t) => {
+  await t.throwsAsync(saveArchive('host1:/backups/db.tar', Readable.from([])), {
+    code: 'FAILED_PRECONDITION',
+    message: 'host1:/backups/db.tar: its folder does not exist on this machine',
+  });
+});
