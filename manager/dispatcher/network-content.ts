@@ -12,7 +12,7 @@ import { NodeState, PublishMode, TaskState, containerIdOf } from '#proto';
 import type { MessageCodec, Node, Route, Service, Task } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { isRunning, stateOf } from '../tasks/task-state.ts';
-import { routedPortsOf } from '../ingress/routes.ts';
+import { formerRoutedPortsOf, routedPortsOf } from '../ingress/routes.ts';
 import { authServerOf } from '../store/route-keys.ts';
 import { isGuestOn, policyLabelsOf } from '../tasks/network-names.ts';
 import { isOnIngress, isRouteTarget } from '../tasks/network-needs.ts';
@@ -175,6 +175,7 @@ export function serviceOn(
     aliases: attachment === undefined ? [] : [...attachment.aliases, ...hostNamesOf(service)],
     ports: isIngress ? ingressPorts(service) : [],
     routedPorts: isIngress ? routedPortsOf(tx, service) : [],
+    formerRoutedPorts: isIngress ? formerRoutedPortsOf(service) : [],
     sessionAffinitySeconds: service.spec?.endpoint?.sessionAffinitySeconds ?? 0,
     allowFromIds: allowedIds(service, tx),
     portMap,

@@ -1,8 +1,10 @@
 /** Facts about routes and ingress nodes, read from the store. Pure. */
-import type { IngressSpec, Node, Service } from '#proto';
+import { UpdateState } from '#proto';
+import type { IngressSpec, Node, Service, ServiceSpec } from '#proto';
 import { routeKeys, routesOf } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { isHalted } from '../tasks/halted.ts';
+import { updateStateOf } from '../tasks/update-state.ts';
 import { gatewayRouteOf } from './gateway-route.ts';
 
 /** The ports on which the proxies listen. */
@@ -61,4 +63,14 @@ export function routedPortsOf(tx: ReadTransaction, service: Service): readonly n
     ...service.authPorts.filter((port) => isIndexed(tx, routeKeys.asks(name, port))),
   ];
   return [...new Set(ports)].sort((a, b) => a - b);
+}
+
+const targetPortsOf = (spec: ServiceSpec | undefined): ReadonlySet<number> =>
+  new Set(spec?.routes.flatMap(({ redirect, targetPort }) => (redirect ? [] : targetPort)));
+
+/** The ports that only the routes of the previous spec have, until an update has replaced its tasks. */
+export function formerRoutedPortsOf(service: Service): readonly number[] {
+  const state = updateStateOf(service);
+  if (state === UpdateState.COMPLETED || state === UpdateState.ROLLBACK_COMPLETED) return [];
+  return [...targetPortsOf(service.previousSpec).difference(targetPortsOf(service.spec))];
 }

@@ -16156,6 +16156,7 @@ export interface NetworkService {
   readonly sessionAffinitySeconds: number;
   readonly allowFromIds: readonly string[];
   readonly routedPorts: readonly number[];
+  readonly formerRoutedPorts: readonly number[];
   readonly isIsolated: boolean;
   readonly portMap: readonly MappedPort[];
   readonly dnsNames: readonly DnsName[];
@@ -16178,6 +16179,7 @@ export const NetworkService: MessageCodec<NetworkService> = {
     { name: 'sessionAffinitySeconds', number: 9, type: 'uint32', shape: 'one' },
     { name: 'allowFromIds', number: 10, type: 'string', shape: 'list' },
     { name: 'routedPorts', number: 11, type: 'uint32', shape: 'list' },
+    { name: 'formerRoutedPorts', number: 12, type: 'uint32', shape: 'list' },
     { name: 'isIsolated', number: 300, type: 'bool', shape: 'one' },
     { name: 'portMap', number: 330, type: 'object', shape: 'list', message: (): MessageCodec<never> => MappedPort as MessageCodec<never> },
     { name: 'dnsNames', number: 331, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsName as MessageCodec<never> },
@@ -16187,7 +16189,7 @@ export const NetworkService: MessageCodec<NetworkService> = {
     { name: 'labels', number: 642, type: 'string', shape: 'map' },
   ],
   create(init) {
-    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], isIsolated: false, portMap: [], dnsNames: [], isGuest: false, nameAddresses: [], networkPolicies: [], labels: {}, ...init };
+    return { networkId: '', serviceId: '', name: '', mode: 0, address: '', addressV6: '', aliases: [], ports: [], sessionAffinitySeconds: 0, allowFromIds: [], routedPorts: [], formerRoutedPorts: [], isIsolated: false, portMap: [], dnsNames: [], isGuest: false, nameAddresses: [], networkPolicies: [], labels: {}, ...init };
   },
   write(m, w) {
     if (m.networkId !== '') w.uint32(10).string(m.networkId);
@@ -16203,6 +16205,11 @@ export const NetworkService: MessageCodec<NetworkService> = {
     if (m.routedPorts.length > 0) {
       w.uint32(90).fork();
       for (const v of m.routedPorts) w.uint32(v);
+      w.ldelim();
+    }
+    if (m.formerRoutedPorts.length > 0) {
+      w.uint32(98).fork();
+      for (const v of m.formerRoutedPorts) w.uint32(v);
       w.ldelim();
     }
     if (m.isIsolated !== false) w.uint32(2400).bool(m.isIsolated);
@@ -16264,6 +16271,12 @@ export const NetworkService: MessageCodec<NetworkService> = {
             const stop = r.uint32() + r.pos;
             while (r.pos < stop) m.routedPorts.push(r.uint32());
           } else m.routedPorts.push(r.uint32());
+          break;
+        case 12:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.formerRoutedPorts.push(r.uint32());
+          } else m.formerRoutedPorts.push(r.uint32());
           break;
         case 300:
           m.isIsolated = r.bool();

@@ -55,7 +55,7 @@ export class IngressGuard {
     if (service === undefined || service.ports.length === 0) this.#ports.delete(key);
     else this.#ports.set(key, service.ports);
     if (service === undefined || service.routedPorts.length === 0) this.#routedPorts.delete(key);
-    else this.#routedPorts.set(key, service.routedPorts);
+    else this.#routedPorts.set(key, [...service.routedPorts, ...service.formerRoutedPorts]);
     this.#refresh(key);
   }
 

@@ -1,5 +1,6 @@
 /** What ingress nodes are told about routes, and stops that wait for their proxies. */
 import test from 'ava';
+import { UpdateState, UpdateStatus } from '#proto';
 import { ClusterSpec, ContainerSpec, ForwardAuth, IngressSpec, NodeDescription } from '#proto';
 import { NodeSpec, Route, Secret, SecretSpec, ServiceSpec, TaskSpec, TaskState } from '#proto';
 import { ManagerStatus, Mount, MountKind, TaskStatus } from '#proto';
@@ -90,6 +91,22 @@ test('only ingress nodes get routes, and only while there are any', async (t) =>
   t.deepEqual([servicesSent(n1).length, servicesSent(n2).length], [1, 2]);
   await write(own, (tx) => ['s1', 's3'].forEach((id) => tx.remove('service', id)));
   t.false(settingsSent(n2).at(-1)?.isEnabled);
+});
+
+test("a route's former port stays open until the update has ended", async (t) => {
+  const own = await made();
+  const agent = await join(own, 'n1');
+  const change = (fields: (service: Service) => Partial<Service>) =>
+    write(own, (tx) => {
+      const service = tx.get('service', 's1') as Service;
+      tx.update('service', { ...service, ...fields(service) });
+    });
+  const { spec: moved } = routed('s1', { targetPort: 9000 });
+  await change(({ spec }) => ({ spec: moved, previousSpec: spec, specVersion: 2 }));
+  t.like(agent.view.services.get('in/s1'), { routedPorts: [9000], formerRoutedPorts: [8080] });
+  const updateStatus = UpdateStatus.create({ state: UpdateState.COMPLETED, specVersion: 2 });
+  await change(() => ({ updateStatus }));
+  t.deepEqual(agent.view.services.get('in/s1')?.formerRoutedPorts, []);
 });
 
 test('a rotated secret and a removed server of forward auth reach the routes that use them', async (t) => {

@@ -351,6 +351,8 @@ test('routed ports are open to the nodes only, and only while they are routed', 
   t.deepEqual([keys('routed4'), keys('nodes4')], [[], []]);
   world.update({ services: [service(1, 0, { routedPorts: [81] })] });
   t.deepEqual(world.map('guarded4'), { '10.0.1.21': 'goto from_proxies4' });
+  world.update({ services: [service(1, 0, { routedPorts: [82], formerRoutedPorts: [81] })] });
+  t.deepEqual(keys('routed4'), ['10.0.1.21 . 6 . 81', '10.0.1.21 . 6 . 82']);
 });
 
 test('a host port is forwarded in the address families that port and task share', (t) => {
