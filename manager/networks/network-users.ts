@@ -1,6 +1,6 @@
 /** The users of a network: shown by inspect, and checked before the network is removed. */
 import { ClusterError } from '#lib';
-import { NetworkEndpoint, TaskState } from '#proto';
+import { NetworkEndpoint, TaskState, isStandalone } from '#proto';
 import type { Network } from '#proto';
 import { needsIngress } from '../tasks/network-needs.ts';
 import type { ReadTransaction } from '../store/types.ts';
@@ -39,8 +39,9 @@ export function requireUnused(tx: ReadTransaction, network: Network): void {
   const note = (user: string): void => {
     if (!users.includes(user)) users.push(user);
   };
-  for (const { spec } of tx.byIndex('service', 'network', network.id))
-    note(`service ${spec?.name ?? ''}`);
+  const specs = [...tx.byIndex('service', 'network', network.id)].map(({ spec }) => spec);
+  for (const spec of specs)
+    note(`${isStandalone(spec?.task) ? 'container' : 'service'} ${spec?.name ?? ''}`);
   if (network.isIngress)
     for (const service of tx.list('service'))
       if (needsIngress(service)) note(`service ${service.spec?.name ?? ''}`);
@@ -54,7 +55,9 @@ export function requireUnused(tx: ReadTransaction, network: Network): void {
   const more = users.length > namedMax ? ` and ${users.length - namedMax} more` : '';
   const advice = network.isIngress
     ? 'stop publishing ports with mode ingress first, and remove all routes'
-    : "disconnect them with 'tsctl service update --network-rm', or remove them first";
+    : specs.some((spec) => isStandalone(spec?.task))
+      ? "remove them first; a container holds its networks until 'docker rm', also while it is stopped"
+      : "disconnect them with 'tsctl service update --network-rm', or remove them first";
   throw new ClusterError(
     'FAILED_PRECONDITION',
     `network ${network.spec?.name ?? network.id} is in use by ${shown}${more}: ${advice}`,

@@ -1,6 +1,6 @@
 /** Conflicts of a service with others: networks, addresses, ports and routes that are in use. */
 import { ClusterError, parseCidr } from '#lib';
-import { NodeState, PublishMode, isUnstartedContainer } from '#proto';
+import { NodeState, PublishMode, isStandalone, isUnstartedContainer } from '#proto';
 import type { Network, PortConfig, ServiceSpec } from '#proto';
 import { arePortsInConflict, invalid, isNodeNetwork, isUsable } from '#spec/validation';
 import {
@@ -162,7 +162,8 @@ function ownerOf(
     const isVirtual = virtualAddressesOf(service.endpoint).some(
       (one) => one.address === address || one.addressV6 === address,
     );
-    if (service.id !== serviceId || isVirtual) return `service ${service.spec?.name ?? service.id}`;
+    const kind = isStandalone(service.spec?.task) ? 'container' : 'service';
+    if (service.id !== serviceId || isVirtual) return `${kind} ${service.spec?.name ?? service.id}`;
   }
   for (const task of tx.byIndex('task', 'address', key))
     if (task.serviceId !== serviceId)

@@ -73,19 +73,34 @@ async function awaitStart(request: DockerRequest, container: Container, run: num
   return startErrorOf(now) || 'the container did not start';
 }
 
+/** After a start that has failed. `docker run --rm` shows the error only when the container is gone. */
+async function removeIfAsked({ detached }: DockerRequest, container: Container): Promise<void> {
+  if (hasRunFlag(container, 'rm'))
+    await ifFound(detached.call(ControlService.removeService, { ref: container.serviceId }));
+}
+
+/** After these, the container certainly has not started. */
+const refusals = [
+  'FAILED_PRECONDITION',
+  'INVALID_ARGUMENT',
+  'INVALID_SPEC',
+  'ALREADY_EXISTS',
+  'NOT_FOUND',
+] as const;
+
 /** False if it runs already, or another request has started it. */
 async function start(request: DockerRequest, container: Container, isAttached: boolean) {
   if (!isUnstarted(container) && stateOf(container) !== 'exited') return false;
   const started = await updateJob(request, container, (spec, job) =>
     runOf(job) === runOf(container.job) ? startedSpec(container, spec, isAttached) : undefined,
-  );
+  ).catch(async (error: unknown) => {
+    if (refusals.some((code) => hasCode(error, code))) await removeIfAsked(request, container);
+    throw error;
+  });
   if (started === undefined) return false;
   const failure = await awaitStart(request, container, runOf(started));
   if (failure === undefined) return true;
-  if (hasRunFlag(container, 'rm'))
-    await ifFound(
-      request.detached.call(ControlService.removeService, { ref: container.serviceId }),
-    );
+  await removeIfAsked(request, container);
   throw badRequest(failure);
 }
 

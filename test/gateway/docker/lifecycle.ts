@@ -93,7 +93,8 @@ test.serial(
       const { State, RestartCount } = await inspect('kept');
       return State.Status === 'running' && RestartCount === 1;
     });
-    await setAvailability(home, 'drain');
+    const drain = await lab.tryTsctl(['node', 'drain', home]);
+    t.regex(drain.stderr, /container kept is stopped, not moved/);
     await poll(
       'it waits for its node',
       async () => (await inspect('kept')).State.Status === 'restarting',
@@ -126,12 +127,18 @@ test.serial(
     };
     await run('old', fields);
     await t.throwsAsync(run('new', fields), {
-      message: /start.*10.91.0.77.* in use by service old/,
+      message: /start.*10.91.0.77.* in use by container old/,
     });
+    // `docker run --rm` waits for the removal before it shows the error.
+    const once = { ...fields, HostConfig: { NetworkMode: 'fixed', AutoRemove: true } };
+    await t.throwsAsync(run('once', once), { message: /start.* in use by container old/ });
+    await t.throwsAsync(inspect('once'), { message: / 404 / });
     await call('POST /containers/old/stop');
     await call('DELETE /containers/old');
     await call('POST /containers/new/rename?name=old');
-    await t.throwsAsync(call('DELETE /networks/fixed'), { message: /in use/ });
+    await t.throwsAsync(call('DELETE /networks/fixed'), {
+      message: /in use by container old.*'docker rm'/,
+    });
     await call('POST /containers/old/start');
     t.regex(JSON.stringify(await inspect('old')), /"IPAddress":"10.91.0.77"/);
     await removeAll('old');
