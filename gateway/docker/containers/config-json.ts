@@ -47,7 +47,7 @@ export function imageOf({ main, job }: Container, { given }: Written): string {
   if (job === undefined) return familiarImage(main.image);
   const { Image = '' } = given;
   const isItsId = Image !== '' && main.image.includes(`@sha256:${Image.replace('sha256:', '')}`);
-  return isItsId ? Image : main.image;
+  return isItsId || main.image.startsWith(`${Image}@`) ? Image : main.image;
 }
 
 /** As in Docker, the ports of the routing mesh belong to the service. */

@@ -1,6 +1,5 @@
 /** `docker create`: stores a job that does not run yet. */
 import { clusterImages, findImage, imagesNamed } from '#client/images/cluster-images';
-import type { FoundImage } from '#client/images/cluster-images';
 import { ClusterError, hasCode } from '#lib';
 import { ControlService, Placement, RestartCondition, TaskSpec, isStandalone } from '#proto';
 import type { ServiceSpec } from '#proto';
@@ -32,31 +31,27 @@ async function placed(request: DockerRequest, spec: ServiceSpec): Promise<Servic
   return { ...spec, task: TaskSpec.create({ ...spec.task, placement }) };
 }
 
-/** The image that nodes have under this name or ID, and a name for it in a spec. */
+/**
+ * The image that nodes have under this name or ID, and a name for it in a spec. One that was pulled is named with its digest, so
+ * that no registry is asked, and the container keeps it when its tag is pulled again. The managers pin all others.
+ */
 async function knownImage({ connection }: DockerRequest, ref: string) {
   const all = (await unlessRefused(clusterImages(connection))) ?? [];
   const [named] = imagesNamed(all, ref);
   const id = `sha256:${ref.replace(/^sha256:/, '')}`;
   const isId = id.length > 10 && all.some(({ digest }) => digest.startsWith(id));
+  if (named?.loadedAtMs === 0 && !ref.includes('@'))
+    return { known: named, Image: `${ref}@${named.digest}` };
   if (named !== undefined || !isId) return { known: named, Image: ref };
   const known = findImage(all, ref);
   return { known, Image: `${known.name.replace(/@.*/, '')}@${known.digest}` };
 }
 
-/**
- * Whether nodes use the image that they have under this name, without asking its registry. 404 if no node can get it: the
- * client then pulls it, with its own credentials.
- */
-async function isPulled(
-  request: DockerRequest,
-  image: string,
-  known: FoundImage | undefined,
-): Promise<boolean> {
-  if (known !== undefined) return known.loadedAtMs === 0;
-  if (image.includes('@')) return false;
+/** 404 if no node can get the image: the client then pulls it, with its own credentials. */
+async function requirePullable(request: DockerRequest, image: string): Promise<void> {
+  if (image.includes('@')) return;
   try {
     await unlessRefused(request.connection.call(ControlService.resolveImage, { image }));
-    return false;
   } catch (error) {
     if (request.signal.aborted || hasCode(error, 'INVALID_ARGUMENT')) throw error;
     throw notFound(`No such image: ${image}`);
@@ -71,12 +66,12 @@ export async function createContainer(request: DockerRequest): Promise<Reply> {
   const wanted = jobSpec(name, given, common);
   const check = (): unknown => checkedServiceSpec({ ...wanted, name: name || 'unnamed' });
   check();
-  const isImageUnresolved = await isPulled(request, Image, known);
+  if (known === undefined) await requirePullable(request, Image);
   const image = known === undefined ? {} : await settingsOfImage(request, known);
   await createMountedVolumes(request, common.TaskTemplate?.ContainerSpec?.Mounts ?? [], check);
   const spec = await placed(request, withWritten(wanted, { given, image }));
   const create = (one: ServiceSpec) =>
-    request.connection.call(ControlService.createService, { spec: one, isImageUnresolved });
+    request.connection.call(ControlService.createService, { spec: one });
   const created = takingName(request, name, () =>
     create(spec).catch((error: unknown) => {
       const isTooNew = error instanceof ClusterError && error.details['needed'] === '6';

@@ -160,3 +160,33 @@ test.serial('a container is not stopped or held up by its health check', async (
   t.is((await inspect('sick')).State.Status, 'running');
   await removeAll('sick', 'slow');
 });
+
+test.serial('a container keeps its image when the tag is pulled again', async (t) => {
+  t.timeout(300_000);
+  const pull = async (version: string): Promise<void> => {
+    const digest = `sha256:${version.repeat(64)}`;
+    for (const images of lab.hosts.flatMap((host) => lab.daemon(host).runtime?.images ?? [])) {
+      const { configOf } = images;
+      const config = { ...configOf('moving:1'), digest, command: [`/v${version}`] };
+      images.configOf = (name) =>
+        name === 'moving:1' || name.endsWith(digest) ? config : configOf(name);
+    }
+    await docker.http('POST /images/create?fromImage=moving&tag=1');
+  };
+  const created: string[] = [];
+  for (const runtime of lab.hosts.flatMap((host) => lab.daemon(host).runtime ?? [])) {
+    const create = runtime.create.bind(runtime);
+    runtime.create = (plan, signal) => {
+      created.push(plan.image.replace(/^.*@sha256:(.).*$/, '$1'));
+      return create(plan, signal);
+    };
+  }
+  await pull('1');
+  await run('first', { Image: 'moving:1' });
+  await pull('2');
+  await call('POST /containers/first/restart');
+  await run('second', { Image: 'moving:1' });
+  t.deepEqual(created, ['1', '1', '2']);
+  t.like(await inspect('first'), { Config: { Image: 'moving:1' } });
+  await removeAll('first', 'second');
+});
