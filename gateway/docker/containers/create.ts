@@ -11,6 +11,7 @@ import type { DockerRequest } from '../http/route.ts';
 import { createMountedVolumes } from '../objects/volumes.ts';
 import { warningsOf } from '../specs/from-docker.ts';
 import { createSchema } from './create-schema.ts';
+import { differencesOf } from './differences.ts';
 import { containerIdOf } from './ids.ts';
 import { settingsOfImage } from './image-settings.ts';
 import { asService, jobSpec } from './job-spec.ts';
@@ -88,7 +89,7 @@ export async function createContainer(request: DockerRequest): Promise<Reply> {
   return json(
     {
       Id: containerIdOf(service?.id ?? ''),
-      Warnings: [...warningsOf(common), ...warnings, ...upgrading],
+      Warnings: [...warningsOf(common), ...differencesOf(given), ...warnings, ...upgrading],
     },
     201,
   );

@@ -190,3 +190,25 @@ test.serial('a container keeps its image when the tag is pulled again', async (t
   t.like(await inspect('first'), { Config: { Image: 'moving:1' } });
   await removeAll('first', 'second');
 });
+
+test.serial('the creation warns of each setting that differs from Docker', async (t) => {
+  t.timeout(300_000);
+  const warnings = async (fields: object): Promise<string> => {
+    const answer = await call('POST /containers/create?name=warned', { Image: 'web:1', ...fields });
+    await removeAll('warned');
+    return (answer as { Warnings: string[] }).Warnings.join('\n');
+  };
+  const policy = (Name: string) => warnings({ HostConfig: { RestartPolicy: { Name } } });
+  t.is(await policy('no'), '');
+  t.is(await warnings({ OpenStdin: true, AttachStdin: true }), '');
+  t.regex(await policy('always'), /acts as 'unless-stopped'.*\n.*cannot reach them/);
+  t.regex(await policy('on-failure'), /^the managers carry out[^\n]*$/);
+  t.regex(await warnings({ OpenStdin: true }), /'docker attach' cannot write/);
+  t.regex(await warnings({ OpenStdin: true, AttachStdin: true, Tty: true }), /when you detach/);
+  await call('POST /networks/create', {
+    Name: 'own',
+    IPAM: { Config: [{ Subnet: '10.92.0.0/24' }] },
+  });
+  const EndpointsConfig = { own: { IPAMConfig: { IPv4Address: '10.92.0.7' } } };
+  t.regex(await warnings({ NetworkingConfig: { EndpointsConfig } }), /keeps the address 10.92.0.7/);
+});
