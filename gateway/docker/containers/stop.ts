@@ -109,7 +109,8 @@ export async function stopContainer(
     const started = untilContainer(request, container, (one) => stateOf(one) !== 'created');
     await withDeadline(request.clock, killMsMax, 'the start', started).catch(() => undefined);
   }
-  if (hasRestartPolicy(container) || (isStandalone(container.spec) && !isRunning(container))) {
+  // Also without a restart policy, since that tells a stop from a failure. One with --rm leaves no failure behind.
+  if (isStandalone(container.spec) && !(hasRunFlag(container, 'rm') && isRunning(container))) {
     await disableRestarts(request, container);
     // A restart may be under way: it either runs, or is given up with the run.
     const settled = untilContainer(

@@ -1,5 +1,6 @@
 /** What a cluster adds to the life cycle of containers. `test/e2e/docker-scenarios` compares the rest with dockerd. */
 import test from 'ava';
+import type { Service } from '#proto';
 import { dockerOf } from '#test/_support/docker';
 import type { DockerClients } from '#test/_support/docker';
 import { scriptedPrograms } from '#test/_support/docker-programs';
@@ -211,4 +212,22 @@ test.serial('the creation warns of each setting that differs from Docker', async
   });
   const EndpointsConfig = { own: { IPAMConfig: { IPv4Address: '10.92.0.7' } } };
   t.regex(await warnings({ NetworkingConfig: { EndpointsConfig } }), /keeps the address 10.92.0.7/);
+});
+
+test.serial('a container that was stopped is no failed job, unlike one that crashed', async (t) => {
+  t.timeout(300_000);
+  const outcome = () =>
+    poll('the run has ended', async () => {
+      const [job] = JSON.parse(await lab.tsctl(['service', 'inspect', 'halted'])) as Service[];
+      const state = String(job?.jobStatus?.runs.at(-1)?.state);
+      return state !== 'RUNNING' && state;
+    });
+  await run('halted');
+  await call('POST /containers/halted/stop?signal=KILL');
+  t.is(await outcome(), 'COMPLETE');
+  t.is((await inspect('halted')).State.ExitCode, 137);
+  await call('POST /containers/halted/start');
+  lab.daemon(hostOf('halted') ?? '').runtime?.exit(lab.runningOf('halted')[0]?.id ?? '', 1);
+  t.is(await outcome(), 'FAILED');
+  await removeAll('halted');
 });
