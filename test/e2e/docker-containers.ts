@@ -246,6 +246,9 @@ test.serial(
     await single.remove();
     const sleeper = await client.createContainer({ Image: 'busybox', Cmd: ['sleep', '1000000'] });
     await sleeper.start();
+    await sleeper.rename({ name: 'sleeper' });
+    await sleeper.restart({ t: 0 });
+    t.like(await sleeper.inspect(), { Name: '/sleeper', State: { Running: true } });
     await sleeper.stop({ t: 0 });
     t.like(await client.pruneContainers(), { ContainersDeleted: [sleeper.id], SpaceReclaimed: 0 });
 
