@@ -1,7 +1,7 @@
 /** Backs up volumes on their schedule. The time of the last backup is in the store, so that a new leader continues. */
 import { hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
-import { VolumeBackup } from '#proto';
+import { VolumeBackup, isNodeAway } from '#proto';
 import type { ObjectStore, Volume } from '#proto';
 import { parseStoreUrl } from '#spec/validation';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
@@ -14,6 +14,8 @@ import { backupKey, objectStoreOf } from './object-store.ts';
 const retryMs: Ms = 300_000;
 /** A backup that meets a move or a starting task, whose folder may not exist yet, is tried again before it counts as failed. */
 const attemptsMax = 3;
+/** After an election, nodes take longer to find the new leader. */
+const attemptsWhileAwayMax = 15;
 const attemptPauseMs: Ms = 2_000;
 /** Maximum concurrent backups. */
 const jobsMax = 4;
@@ -122,7 +124,8 @@ export class VolumeBackups implements LeaderLoop {
         return await transfers.backup(volume, atMs, signal, target, owner);
       } catch (error) {
         const mayPass = hasCode(error, 'UNAVAILABLE') || hasCode(error, 'DATA_LOSS');
-        if (!mayPass || count === attemptsMax) throw error;
+        if (!mayPass || count >= (isNodeAway(error) ? attemptsWhileAwayMax : attemptsMax))
+          throw error;
         await sleep(clock, attemptPauseMs, signal);
         // Its node would have an outdated copy.
         if (store.view((tx) => tx.get('volume', volume.id))?.epoch !== volume.epoch) throw error;

@@ -8,6 +8,7 @@ import {
   VolumeBackup,
   VolumeBackupPolicy,
   VolumeSpec,
+  nodeDisconnected,
 } from '#proto';
 import { VolumeBackups, backupDueMs } from '#manager/volumes/volume-backups';
 import { adoptCopy, giveUpData, restoredVolume } from '#manager/volumes/volume-changes';
@@ -36,9 +37,14 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   const made: number[] = [];
   let isBroken = false;
   let busyCount = 0;
+  let awayCount = 0;
   const transfers = {
     backup(_: Volume, atMs: number): Promise<number> {
       if (busyCount-- > 0) return Promise.reject(new ClusterError('UNAVAILABLE', 'a task started'));
+      if (awayCount-- > 0)
+        return Promise.reject(
+          new ClusterError('UNAVAILABLE', 'away', { details: nodeDisconnected }),
+        );
       made.push(atMs);
       return isBroken ? Promise.reject(new Error('disk full')) : Promise.resolve(7);
     },
@@ -78,6 +84,10 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   await clock.advance(hourMs + 10_000);
   t.is(made.length, 4, 'a busy volume is tried again at once');
   t.like(last(), { atMs: made[3], error: '' });
+  awayCount = 8;
+  await clock.advance(hourMs + 30_000);
+  t.is(made.length, 5, 'a node that is reconnecting is waited for');
+  t.like(last(), { atMs: made[4], error: '' });
 });
 
 test('a volume records when its lost data was replaced', (t) => {
