@@ -9,7 +9,9 @@ const warningsMax = 20;
 export const guardsOf = (route: Route): readonly string[] => [
   ...(route.basicAuthSecret === '' ? [] : ['basic-auth']),
   ...(route.forwardAuth === undefined ? [] : ['forward-auth']),
-  ...(route.allowedAddresses.length === 0 ? [] : ['allow']),
+  ...(route.allowedAddresses.length === 0 || route.allowedAddresses.includes('0.0.0.0/0')
+    ? []
+    : ['allow']),
 ];
 
 type ByHost = ReadonlyMap<string, readonly Route[]>;

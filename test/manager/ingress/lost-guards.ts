@@ -41,3 +41,15 @@ for (const [before, after, opened] of cases)
       [...opened],
     );
   });
+
+test('a list that admits every address is no list', (t) => {
+  const allowing = (...allowedAddresses: string[]): Service =>
+    Service.create({
+      spec: ServiceSpec.create({ routes: [Route.create({ host: 'a', allowedAddresses })] }),
+    });
+  const warnings = lostGuardWarnings(
+    [allowing('10.0.0.0/8')],
+    [allowing('10.0.0.0/8', '0.0.0.0/0')],
+  );
+  t.regex(warnings.join(), /^route https:..a loses allow/);
+});
