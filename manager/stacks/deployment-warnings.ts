@@ -1,5 +1,5 @@
 /** Effects of a deployment that its list of changes does not show. */
-import { StackChangeKind } from '#proto';
+import { MountKind, StackChangeKind, writtenMountsOf } from '#proto';
 import type { PortConfig, Service, ServiceSpec, StackChange, StackSpec } from '#proto';
 import { stackLabel } from '#scheduler';
 import { kindLabel, nameLabel } from '#spec/namespace';
@@ -76,5 +76,27 @@ export function renamedWarnings(
     const moved = services.find((one) => titleOf(one) === titleOf(old));
     if (moved === undefined) return [];
     return `service ${heir.name} now runs ${titleOf(heir)}, and ${titleOf(old)} starts again as ${moved.name}`;
+  });
+}
+
+/** A volume that was renamed in the file is a new one. */
+export function emptyVolumeWarnings(
+  before: readonly Service[],
+  { services }: StackSpec,
+  changes: readonly StackChange[],
+): readonly string[] {
+  const isNew = (volume: string): boolean =>
+    changes.some(
+      ({ kind, type, name }) =>
+        kind === StackChangeKind.CREATED && type === 'volume' && name === volume,
+    );
+  return services.flatMap(({ name, task }) => {
+    const earlier = writtenMountsOf(before.find(({ spec }) => spec?.name === name)?.spec?.task);
+    return writtenMountsOf(task).flatMap(({ kind, source, target }) => {
+      const old = earlier.find((one) => one.target === target && one.source !== source);
+      return old !== undefined && kind === MountKind.CLUSTER && isNew(source)
+        ? `${name}: ${target} is now the new, empty volume ${source}, and its data stays in ${old.source}: to use that data, restore the earlier mount`
+        : [];
+    });
   });
 }

@@ -8,4 +8,9 @@ export { stackImagesToResolve } from './stack-images.ts';
 export { StackLoop } from './stack-loop.ts';
 export { contentOf, findStackRevision, hiddenValuesOf, stackRevisions } from './stack-revisions.ts';
 export { requestRunState } from './stop-stack.ts';
-export { movedPortWarnings, renamedWarnings, staleFileWarnings } from './deployment-warnings.ts';
+export {
+  emptyVolumeWarnings,
+  movedPortWarnings,
+  renamedWarnings,
+  staleFileWarnings,
+} from './deployment-warnings.ts';

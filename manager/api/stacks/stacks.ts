@@ -25,6 +25,7 @@ import {
   findStackRevision,
   hiddenValuesOf,
   manifestSecrets,
+  emptyVolumeWarnings,
   movedPortWarnings,
   renamedWarnings,
   requestRunState,
@@ -146,6 +147,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
           ...lostGuardWarnings(before, servicesOfStack(tx, name)),
           ...movedPortWarnings(before, spec),
           ...renamedWarnings(before, spec),
+          ...emptyVolumeWarnings(before, spec, changes),
           ...staleFileWarnings(tx, name, changes),
           ...services.flatMap((service) =>
             serviceWarnings(tx, service).map((text) => `${service.spec?.name ?? ''}: ${text}`),

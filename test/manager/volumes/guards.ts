@@ -248,6 +248,19 @@ test('no change takes a short name for the start of an ID, but looking does', as
   t.is(idOf('network', 'backend'), '');
 });
 
+test('a deployment that puts a new volume in place of one with data says so', async (t) => {
+  const world = await StackWorld.make(1);
+  const deploy = async (name: string): Promise<string> => {
+    const db = mounting('shop_db', { source: name });
+    const { warnings } = await world.deploy([db], { volumes: [VolumeSpec.create({ name })] });
+    await world.settled();
+    return warnings.join();
+  };
+  t.is(await deploy('shop_old'), '');
+  t.regex(await deploy('shop_new'), /new, empty volume shop_new, and its data stays in shop_old/);
+  t.is(await deploy('shop_old'), '');
+});
+
 for (const command of ['stack rm', 'chart uninstall'])
   test(`only ${command} --volumes deletes the volumes of a stack, even after the stack`, async (t) => {
     const world = await StackWorld.make(1);
