@@ -16,6 +16,8 @@ export interface Group {
   readonly requirements: Requirements;
   readonly scoring: ScoringConfig;
   readonly nowMs: Ms;
+  /** By node, the tasks that these replace start-first. Counting them would leave replicas together after an update. */
+  readonly replaced?: ReadonlyMap<string, number> | undefined;
 }
 
 /** The node as a candidate, scored by untolerated soft taints. */
@@ -33,6 +35,7 @@ export function candidateOf(
     isFaulty: service?.isFaulty(record.id, specVersion, nowMs) === true,
     softTaintCount,
     score: -softTaintCount,
-    serviceTaskCount: service?.taskCounts.get(record.id) ?? 0,
+    serviceTaskCount:
+      (service?.taskCounts.get(record.id) ?? 0) - (group.replaced?.get(record.id) ?? 0),
   };
 }

@@ -89,7 +89,8 @@ export function* placeInSlices(
   for (const tasks of byPriority([...groups.values()])) {
     const [{ serviceId, specVersion }] = tasks;
     const requirements = requirementsOf(tasks[0]);
-    const group = { serviceId, specVersion, tasks, requirements, scoring, nowMs };
+    const replaced = view.service(serviceId)?.replacedBy(tasks);
+    const group = { serviceId, specVersion, tasks, requirements, scoring, nowMs, replaced };
     yield* placeGroup(view, group, result);
   }
   return result;

@@ -16,13 +16,13 @@ import { priorityOf } from '../preemption/priority.ts';
 import { demandOf } from './resources.ts';
 import type { Demand } from './resources.ts';
 import { ServiceRecord } from './service-record.ts';
+import type { SlotHolder } from './service-record.ts';
 import { VolumeIndex } from './volume-index.ts';
 
 const BTree = BTreeModule.default;
 
 /** What one task reserves on its node. */
-interface Reservation {
-  readonly nodeId: string;
+interface Reservation extends SlotHolder {
   readonly serviceId: string;
   readonly demand: Demand;
   readonly ports: readonly PortConfig[];
@@ -166,6 +166,8 @@ export class ClusterView {
     this.#reserve(task.id, {
       nodeId: task.nodeId,
       serviceId: task.serviceId,
+      slot: task.slot,
+      specVersion: task.specVersion,
       demand: existing?.demand ?? demandOf(task),
       ports,
       isWanted,
@@ -191,7 +193,7 @@ export class ClusterView {
    */
   assume(task: Task, nodeId: string, demand: Demand, known?: KindRecord): KindRecord {
     this.#unreserve(task.id);
-    const { serviceId } = task;
+    const { serviceId, slot, specVersion } = task;
     const ports = wantedHostPorts(task);
     const kind = known ?? this.kinds.recordOf(task);
     const priority = priorityOf(task);
@@ -199,6 +201,8 @@ export class ClusterView {
     const reservation = {
       nodeId,
       serviceId,
+      slot,
+      specVersion,
       demand,
       ports,
       isWanted: true,
@@ -219,6 +223,8 @@ export class ClusterView {
     this.#reserve(task.id, {
       nodeId,
       serviceId: task.serviceId,
+      slot: task.slot,
+      specVersion: task.specVersion,
       demand: demandOf(task),
       ports: wantedHostPorts(task),
       isWanted: true,
@@ -268,8 +274,7 @@ export class ClusterView {
     const onNode = this.#byNode.get(reservation.nodeId);
     if (onNode === undefined) this.#byNode.set(reservation.nodeId, new Set([taskId]));
     else onNode.add(taskId);
-    if (reservation.isWanted)
-      this.#serviceRecord(reservation.serviceId).count(reservation.nodeId, 1);
+    if (reservation.isWanted) this.#serviceRecord(reservation.serviceId).count(reservation, 1);
     const record = this.#nodes.get(reservation.nodeId);
     if (record !== undefined) this.#count(record, reservation, 1);
   }
@@ -282,8 +287,7 @@ export class ClusterView {
     const onNode = this.#byNode.get(reservation.nodeId);
     onNode?.delete(taskId);
     if (onNode?.size === 0) this.#byNode.delete(reservation.nodeId);
-    if (reservation.isWanted)
-      this.#services.get(reservation.serviceId)?.count(reservation.nodeId, -1);
+    if (reservation.isWanted) this.#services.get(reservation.serviceId)?.count(reservation, -1);
     const record = this.#nodes.get(reservation.nodeId);
     if (record !== undefined) this.#count(record, reservation, -1);
   }

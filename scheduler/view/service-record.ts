@@ -7,6 +7,13 @@ import type { Ms } from '#lib';
 export const failuresMax = 5;
 export const failureWindowMs: Ms = 5 * 60_000;
 
+/** A task that is meant to run. */
+export interface SlotHolder {
+  readonly nodeId: string;
+  readonly slot: number;
+  readonly specVersion: number;
+}
+
 /** Owned and changed by ClusterView only. */
 export class ServiceRecord {
   /** Tasks that are meant to run, by node; no zeros. */
@@ -16,12 +23,30 @@ export class ServiceRecord {
    */
   readonly #failures = new Map<string, Ms[]>();
   #failureVersion = 0;
+  /** By slot; no empty lists. A slot has two holders during a start-first update. */
+  readonly #holders = new Map<number, readonly SlotHolder[]>();
 
   /** `change` is 1 or -1. */
-  count(nodeId: string, change: 1 | -1): void {
+  count(holder: SlotHolder, change: 1 | -1): void {
+    const { nodeId, slot } = holder;
     const count = (this.taskCounts.get(nodeId) ?? 0) + change;
     if (count > 0) this.taskCounts.set(nodeId, count);
     else this.taskCounts.delete(nodeId);
+    if (slot === 0) return;
+    const before = this.#holders.get(slot) ?? [];
+    const after = change > 0 ? [...before, holder] : before.filter((one) => one !== holder);
+    if (after.length > 0) this.#holders.set(slot, after);
+    else this.#holders.delete(slot);
+  }
+
+  /** By node, the number of tasks of other versions that stop once `tasks` have taken their slots. */
+  replacedBy(tasks: readonly Omit<SlotHolder, 'nodeId'>[]): ReadonlyMap<string, number> {
+    const counts = new Map<string, number>();
+    for (const { slot, specVersion } of tasks)
+      for (const old of this.#holders.get(slot) ?? [])
+        if (old.specVersion !== specVersion)
+          counts.set(old.nodeId, (counts.get(old.nodeId) ?? 0) + 1);
+    return counts;
   }
 
   /** Records a failure. A newer service version starts from zero. */

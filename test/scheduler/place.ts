@@ -279,3 +279,23 @@ test('tasks of one version whose labels differ are placed by their own labels', 
     ['a', 'b', 'c', 'c', 'c', 'c'],
   );
 });
+
+test('start-first updates keep the replicas of a service on different nodes', (t) => {
+  const nodes = ['a', 'b', 'c'];
+  const old = nodes.map((nodeId, at) => ({
+    ...taskOf(`old${at}`, { nodeId, state: TaskState.RUNNING }),
+    ...{ slot: at + 1, specVersion: 1 },
+  }));
+  const others = tasksOf(2, { service: 'other', nodeId: 'c', state: TaskState.RUNNING }, 'x');
+  const view = viewOf(
+    nodes.map((id) => nodeOf(id)),
+    [...old, ...others],
+  );
+  const chosen = old.map(({ id, slot }) => {
+    const next = { ...taskOf(`new${slot}`), slot, specVersion: 2 };
+    const [placed] = place(view, [next], { nowMs: 0 }).placed;
+    view.removeTask(id);
+    return placed?.nodeId;
+  });
+  t.deepEqual(chosen, nodes);
+});
