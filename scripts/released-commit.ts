@@ -6,6 +6,7 @@ export const releases = [
   'f656e12d9a1a4d80849485dabc791d08c67beb6b',
   '9cc264ea3bfef1f62e44474d4347e37dd9848d9b',
   '2e1eb0f6b6f9ee57cb79d9dfcc098629fc5e1c36',
+  '066f761a1e97b450f2f9e18a0e1900b76b95abb3',
 ] as const;
 
 const fetchDeadlineMs = 60_000;
