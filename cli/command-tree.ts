@@ -1,16 +1,9 @@
 /** Every command of `tsctl`: its name, its one-line summary, and the file that implements it. */
 import { alertCommands } from './alert-command-tree.ts';
+import { leaf } from './command.ts';
 import type { CommandNode, LeafCommand } from './command.ts';
 import type { FileKind } from './secret/file-api.ts';
-
-type Load = LeafCommand['load'];
-
-const leaf = (
-  name: string,
-  summary: string,
-  load: Load,
-  alias?: LeafCommand['alias'],
-): LeafCommand => (alias === undefined ? { name, summary, load } : { name, summary, load, alias });
+import { volumeCommands } from './volume-command-tree.ts';
 
 const authProviderCommands: readonly LeafCommand[] = [
   leaf(
@@ -314,33 +307,6 @@ const tokenCommands: readonly LeafCommand[] = [
   ),
   leaf('ls', 'List tokens', () => import('./commands/token/ls.ts'), 'list'),
   leaf('rm', 'Remove one or more tokens', () => import('./commands/token/rm.ts'), 'remove'),
-];
-
-const volumeCommands: readonly LeafCommand[] = [
-  leaf('create', 'Create a volume', () => import('./commands/volume/create.ts')),
-  leaf('update', 'Update a volume', () => import('./commands/volume/update.ts')),
-  leaf('ls', 'List volumes', () => import('./commands/volume/ls.ts'), 'list'),
-  leaf(
-    'inspect',
-    'Show detailed information on one or more volumes',
-    () => import('./commands/volume/inspect.ts'),
-  ),
-  leaf('move', 'Move a volume to another node', () => import('./commands/volume/move.ts')),
-  leaf(
-    'adopt',
-    'Use the copy of a volume that a node has',
-    () => import('./commands/volume/adopt.ts'),
-  ),
-  leaf(
-    'convert',
-    'Make a local volume a cluster volume',
-    () => import('./commands/volume/convert.ts'),
-  ),
-  leaf('backup', 'Back up a volume', () => import('./commands/volume/backup.ts')),
-  leaf('backups', 'List the backups of a volume', () => import('./commands/volume/backups.ts')),
-  leaf('restore', 'Restore a volume from a backup', () => import('./commands/volume/restore.ts')),
-  leaf('rm', 'Remove one or more volumes', () => import('./commands/volume/rm.ts'), 'remove'),
-  leaf('prune', 'Remove unused volumes', () => import('./commands/volume/prune.ts')),
 ];
 
 const contextCommands: readonly LeafCommand[] = [

@@ -31,3 +31,10 @@ export const isGroup = (node: CommandNode): node is CommandGroup => 'commands' i
 
 export const leavesOf = (nodes: readonly CommandNode[]): readonly LeafCommand[] =>
   nodes.flatMap((node) => (isGroup(node) ? leavesOf(node.commands) : node));
+
+export const leaf = (
+  name: string,
+  summary: string,
+  load: LeafCommand['load'],
+  alias?: LeafCommand['alias'],
+): LeafCommand => (alias === undefined ? { name, summary, load } : { name, summary, load, alias });

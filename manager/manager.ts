@@ -38,7 +38,14 @@ import { ClusterVersionUpdater } from './replication/cluster-version-updater.ts'
 import { ClusterStore } from './store/cluster-store.ts';
 import { storeVersion } from './store/stored-versions.ts';
 import type { AnyObject, Store, Subscription, TableName } from './store/types.ts';
-import { NodeTransfers, VolumeBackups, VolumeMover, relayAddress } from './volumes/index.ts';
+import {
+  NodeTransfers,
+  StandbyLoop,
+  VolumeBackups,
+  VolumeMover,
+  relayAddress,
+  snapshotSchedule,
+} from './volumes/index.ts';
 import { AgentRequestRouter, hostsIn } from './agent-requests/index.ts';
 import type { ManagerOptions, ManagerTransport } from './manager-options.ts';
 import { Autoscaler } from './autoscaler/index.ts';
@@ -346,6 +353,8 @@ export class Manager {
       images: () => new ImagePruner({ ...dependencies, work, reportedImages }),
       imageCopies: () => new ImageCopier({ ...dependencies, work, reportedImages }),
       volumes: () => new VolumeMover({ ...dependencies, transfers }),
+      volumeSnapshots: () => snapshotSchedule({ ...dependencies, transfers }),
+      volumeStandbys: () => new StandbyLoop({ ...dependencies, transfers }),
       volumeBackups: () => new VolumeBackups({ ...dependencies, transfers }),
     };
   }

@@ -19,6 +19,9 @@ const depends = [
   'iproute2',
   'conntrack',
   'rsync (>= 3.2.7)',
+  // For volumes with a size.
+  'btrfs-progs',
+  'e2fsprogs',
   'iputils-ping',
   // Without a version, so that a host with an older one can still run everything but routes.
   'haproxy',

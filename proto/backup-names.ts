@@ -1,5 +1,6 @@
 /** The names of volume backups: VOLUME-TIME-OWNER.tar for a scheduled one, and VOLUME-TIME.tar for any other. */
 import type { Ms } from '#lib';
+import { compactTime } from './snapshots.ts';
 
 export interface BackupName {
   /** Everything before the time: the folder if the name has one, the volume's name and a hyphen. */
@@ -17,10 +18,7 @@ export const backupOwner = (clusterId: string, volumeId: string): string =>
   `${volumeId.slice(0, 8)}${clusterId.slice(-4)}`;
 
 export function backupName(volumeName: string, atMs: Ms, owner = ''): string {
-  const time = Temporal.Instant.fromEpochMilliseconds(Math.floor(atMs))
-    .toString()
-    .replaceAll(/[-:]|\.\d+/g, '');
-  return `${volumeName}-${time}${owner === '' ? '' : `-${owner}`}.tar`;
+  return `${volumeName}-${compactTime(atMs)}${owner === '' ? '' : `-${owner}`}.tar`;
 }
 
 /** Undefined for any other name. */

@@ -1,6 +1,7 @@
 /** The cluster volumes that a task mounts. Their names may be templates, e.g. `data-{{.Task.Slot}}`. */
-import { CopyPhase, MountKind, NodeState } from './gen/tessera.ts';
+import { CopyPhase, MountKind, NodeState, VolumeOperationKind } from './gen/tessera.ts';
 import type { HeldCopy, Mount, Node, TaskSpec, Volume } from './gen/tessera.ts';
+import type { VolumeDisk, VolumeStorage } from './gen/tessera.ts';
 
 const none: readonly Mount[] = [];
 
@@ -26,9 +27,27 @@ export function mayHaveData({ id, nodeId, search }: Volume, node: Node): boolean
 /** What the node has in the volume's `_data`, according to its report. */
 export function heldCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
   return node?.description?.volumeReport?.copies.find(
-    ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.SET_ASIDE,
+    ({ volumeId, phase }) =>
+      volumeId === id && phase !== CopyPhase.SET_ASIDE && phase !== CopyPhase.STANDBY,
   );
 }
+
+/** The snapshots of the volume that the node has received, according to its report. */
+export function standbyCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
+  return node?.description?.volumeReport?.copies.find(
+    ({ volumeId, phase }) => volumeId === id && phase === CopyPhase.STANDBY,
+  );
+}
+
+/** The disk that these settings ask for; undefined = a folder. */
+export function diskOf(storage: VolumeStorage): VolumeDisk;
+export function diskOf(storage: VolumeStorage | undefined): VolumeDisk | undefined;
+export function diskOf(storage: VolumeStorage | undefined): VolumeDisk | undefined {
+  return storage && { sizeBytes: storage.sizeBytes, filesystem: storage.filesystem || 'btrfs' };
+}
+
+export const hasSnapshots = ({ disk }: { readonly disk?: VolumeDisk | undefined }): boolean =>
+  disk?.filesystem === 'btrfs';
 
 /** Whether the volume's node reports that it has the data. */
 export function isPresent(volume: Volume, node: Node | undefined): boolean {
@@ -39,6 +58,8 @@ export function isPresent(volume: Volume, node: Node | undefined): boolean {
 
 /** Whether the volume's node is ready and reports that it lacks the data. The report may be a moment old. */
 export function isMissing(volume: Volume, node: Node | undefined): boolean {
+  const { kind } = volume.operation ?? {};
+  if (kind === VolumeOperationKind.CLONE || kind === VolumeOperationKind.USE_STANDBY) return false;
   if (volume.isFresh || node?.status?.state !== NodeState.READY) return false;
   return node.description?.volumeReport !== undefined && !isPresent(volume, node);
 }

@@ -35,12 +35,23 @@ export type { NodeStream } from './node-stream.ts';
 export { ReceiveWindow, SendWindow, windowBytes } from './window.ts';
 export {
   clusterMountsOf,
+  diskOf,
+  hasSnapshots,
   hasVolumePerSlot,
   heldCopy,
   isMissing,
   isPresent,
   mayHaveData,
+  standbyCopy,
 } from './cluster-volumes.ts';
+export { compactTime, isUserSnapshot, parseSnapshotId, snapshotId } from './snapshots.ts';
+export {
+  deploymentSnapshotsKept,
+  snapshotNamePattern,
+  snapshotsOf,
+  timedSnapshotId,
+} from './snapshots.ts';
+export type { Snapshot, SnapshotKind } from './snapshots.ts';
 export { mountText, mountsLocalVolume, writtenMountsOf } from './written-mounts.ts';
 export { needsAnotherPass } from './volume-passes.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';

@@ -78,5 +78,6 @@ export {
   unreachableDeadlineMs,
   unreachableTaintKey,
 } from './filters/unreachable-taint.ts';
-export type { VolumeLocation } from './view/volume-index.ts';
+export { VolumeIndex } from './view/volume-index.ts';
+export type { SpaceClaim, VolumeLocation } from './view/volume-index.ts';
 export type { DisruptionBudget, PreemptionCandidate } from './preemption/victims.ts';

@@ -16,6 +16,8 @@ ip iproute2
 nft nftables
 conntrack conntrack
 rsync rsync
+btrfs btrfs-progs
+mkfs.ext4 e2fsprogs
 haproxy haproxy
 ping iputils-ping"
 to_test="
@@ -59,7 +61,6 @@ chromium chromium"
 qemu-system-x86_64 qemu-system-x86
 qemu-img qemu-utils
 mmdebstrap mmdebstrap
-mkfs.ext4 e2fsprogs
 ssh openssh-client
 curl curl
 busybox busybox-static"

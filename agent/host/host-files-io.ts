@@ -3,7 +3,8 @@ import { chmod, lstat, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, silentLogger } from '#lib';
 import type { Logger } from '#lib';
-import { asRuntimeError, clusterVolumes } from '../volumes/cluster-volumes-io.ts';
+import { clusterVolumes } from '../volumes/cluster-volumes-io.ts';
+import { asRuntimeError } from '../volumes/runtime-error.ts';
 import {
   convertLocal,
   deleteRemoved,

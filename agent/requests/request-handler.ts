@@ -39,6 +39,7 @@ import {
   storeBackup,
   uploadVolume,
 } from './volumes.ts';
+import { changeSizedVolume } from './sized-volumes.ts';
 
 /** Maximum concurrent requests; more are rejected with LIMIT_EXCEEDED. */
 export const requestsMax = 64;
@@ -251,6 +252,8 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return receiveVolume(kind.receiveVolume, context);
     case 'removeVolume':
       return context.volumes.remove(kind.removeVolume);
+    case 'sizedVolume':
+      return changeSizedVolume(kind.sizedVolume, context);
     case 'localVolume':
       return changeLocalVolume(kind.localVolume, context);
     case 'storeBackup':

@@ -321,8 +321,8 @@ async function volumePath(
       const volume = task.volumes.find(({ name }) => name === need.source);
       if (volume === undefined)
         throw new ClusterError('INTERNAL', `volume ${need.source} was not assigned to this node`);
-      const isNew = volume.isNew && mayCreateVolumes(record);
-      return await host.files.clusterVolumes.open({ ...volume, isNew }, signal);
+      const later = mayCreateVolumes(record) ? {} : { isNew: false, snapshot: '' };
+      return await host.files.clusterVolumes.open({ ...volume, ...later }, signal);
     }
     case 'scratch': {
       const { isInMemory = false, tmpfsSizeBytes: sizeBytes = 0 } = need.mount ?? {};

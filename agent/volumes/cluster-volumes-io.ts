@@ -2,36 +2,45 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger, Ms } from '#lib';
-import type { TaskVolume, VolumeReport, WorkRemoveVolume } from '#proto';
+import type { TaskVolume, VolumeDisk, VolumeReport, WorkRemoveVolume } from '#proto';
 import { pathExists } from '../host/mounts-io.ts';
 import { listBackups, readBackup, storeBackup } from './backup-folder-io.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
+import { KeyedQueue } from './keyed-queue.ts';
 import { ignoreMissing, leftovers, removeCopies } from './leftovers-io.ts';
 import { boundFolder, mountStorage, unmountStorage } from './mounted-storage-io.ts';
 import { isPaused } from './pause-io.ts';
+import { asRuntimeError } from './runtime-error.ts';
+import { createDataDisk, whileUnmounted } from './sized/disk-io.ts';
+import { DiskWatcher } from './sized/disk-watcher-io.ts';
+import { SizedVolumeDisks } from './sized/sized-volumes-io.ts';
+import { describeStandby } from './sized/standby-io.ts';
 import { VolumeCopier } from './volume-copier-io.ts';
+import { filesOf } from './volume-files-io.ts';
 import {
   readState,
   removeData,
+  replaceData,
   reportOf,
   requireData,
   setAside,
+  standbyFile,
   writeState,
 } from './volume-folder-io.ts';
 import { closed, isCreating, isInTheWay, isRemovable, opened } from './volume-state.ts';
-import type { VolumeState } from './volume-state.ts';
+import type { VolumeLocks, VolumeState } from './volume-state.ts';
 
 /** Suffix of a volume folder whose data is being deleted. */
 const removedSuffix = '.removed';
 
 /**
  * Under `directory`: `ID/_data` with the files, `ID/state.json`, and `ID/_data.EPOCH` with files that were set aside.
- * `settleMs`: see `RsyncSender`.
+ * For a volume with a size, see `sized/sized-volumes.ts`. `settleMs`: see `RsyncSender`.
  */
 export function clusterVolumes(
   directory: string,
   log: Logger = silentLogger,
-  settleMs?: Ms,
+  settleMs: Ms = 2_000,
 ): ClusterVolumes {
   const volumes = new VolumeFolders(directory, log, settleMs);
   void volumes.removeLeftovers();
@@ -46,29 +55,33 @@ class VolumeFolders implements ClusterVolumes {
   readonly send: ClusterVolumes['send'];
   readonly prepare: ClusterVolumes['prepare'];
   readonly receive: ClusterVolumes['receive'];
+  readonly sized: SizedVolumeDisks;
+  readonly #watcher: DiskWatcher;
   readonly #directory: string;
   readonly #log: Logger;
   /** Volumes whose files are being read, or replaced. */
   readonly #busy = new Map<string, 'reading' | 'writing'>();
-  /** Completion of the last short operation on each volume. Serializes tasks that start together. */
-  readonly #queues = new Map<string, Promise<void>>();
+  /** Short operations, by volume id. Serializes tasks that start together. */
+  readonly #queue = new KeyedQueue();
   #onChange: (() => void) | undefined;
 
-  constructor(directory: string, log: Logger, settleMs: Ms | undefined) {
+  constructor(directory: string, log: Logger, settleMs: Ms) {
     this.#directory = directory;
     this.#log = log;
-    const copier = new VolumeCopier(
-      {
-        read: (volumeId) => ({
-          path: this.#take(volumeId, 'reading'),
-          release: () => void this.#busy.delete(volumeId),
-        }),
-        write: (volumeId, work) => this.#exclusive(volumeId, work),
-        state: readState,
-        change: (path, next) => this.#change(path, next),
-      },
-      settleMs,
-    );
+    const locks: VolumeLocks = {
+      pathOf: (volumeId) => this.#pathOf(volumeId),
+      read: (volumeId) => ({
+        path: this.#take(volumeId, 'reading'),
+        [Symbol.dispose]: () => void this.#busy.delete(volumeId),
+      }),
+      write: (volumeId, work) => this.#exclusive(volumeId, work),
+      change: (path, next) => this.#change(path, next),
+      changed: () => this.#onChange?.(),
+    };
+    this.#watcher = new DiskWatcher(directory, log);
+    void this.#watcher.start();
+    this.sized = new SizedVolumeDisks(locks, settleMs);
+    const copier = new VolumeCopier(locks, this.sized, settleMs);
     this.send = copier.send.bind(copier);
     this.prepare = copier.prepare.bind(copier);
     this.receive = copier.receive.bind(copier);
@@ -88,8 +101,8 @@ class VolumeFolders implements ClusterVolumes {
     }
   }
 
-  report(): Promise<VolumeReport> {
-    return reportOf(this.#directory);
+  async report(): Promise<VolumeReport> {
+    return this.#watcher.complete(await reportOf(this.#directory, describeStandby));
   }
 
   onChange(listener: () => void): void {
@@ -101,17 +114,17 @@ class VolumeFolders implements ClusterVolumes {
     if (Object.keys(options).length > 0) return this.#mounted(volume, signal);
     try {
       return await this.#brief(volumeId, async (path) => {
-        const data = join(path, '_data');
         if (this.#busy.get(volumeId) !== 'reading') await removeCopies(path);
         const before = await readState(path);
         const state = opened(before, volume);
         if (isCreating(before, volume)) {
           await setAside(path);
           await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-          await mkdir(data, { recursive: true });
+          await createData(path, volume.disk);
         } else await requireData(path);
         await this.#change(path, () => state);
-        return data;
+        await this.sized.beforeTask(volume);
+        return filesOf(path);
       });
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
@@ -138,16 +151,19 @@ class VolumeFolders implements ClusterVolumes {
 
   async remove(request: WorkRemoveVolume): Promise<void> {
     const { volumeId } = request;
-    await this.#exclusive(volumeId, async (path) => {
-      if (!isRemovable(await readState(path), request)) return;
-      if (request.isLeftover) return removeData(path);
-      // Otherwise the files on a server would be deleted.
-      await unmountStorage(path);
-      // Renamed first, so that an interrupted removal leaves no partial volume under its name.
-      const old = join(this.#directory, `${volumeId}${removedSuffix}`);
-      await rename(path, old).catch(ignoreMissing);
-      await rm(old, { recursive: true, force: true });
-    });
+    const remove = (): Promise<void> =>
+      this.#exclusive(volumeId, async (path) => {
+        if (!isRemovable(await readState(path), request)) return;
+        if (request.isLeftover) return removeData(path);
+        // Otherwise the files on a server would be deleted.
+        await unmountStorage(path);
+        // Renamed first, so that an interrupted removal leaves no partial volume under its name.
+        const old = join(this.#directory, `${volumeId}${removedSuffix}`);
+        const disks = ['_data', '_new', standbyFile].map((name) => join(path, name));
+        await whileUnmounted(disks, () => rename(path, old).catch(ignoreMissing));
+        await rm(old, { recursive: true, force: true });
+      });
+    await (request.isLeftover ? remove() : this.sized.onStandby(volumeId, remove));
     this.#onChange?.();
   }
 
@@ -172,7 +188,7 @@ class VolumeFolders implements ClusterVolumes {
 
   /** Changes the state only: possible while the files are being read. */
   #brief<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
-    return this.#queued(volumeId, () =>
+    return this.#queue.run(volumeId, () =>
       this.#busy.get(volumeId) === 'reading'
         ? asRuntimeError(() => work(this.#pathOf(volumeId)))
         : this.#exclusive(volumeId, work),
@@ -180,20 +196,7 @@ class VolumeFolders implements ClusterVolumes {
   }
 
   #queuedExclusive<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
-    return this.#queued(volumeId, () => this.#exclusive(volumeId, work));
-  }
-
-  async #queued<T>(volumeId: string, act: () => Promise<T>): Promise<T> {
-    const before = this.#queues.get(volumeId);
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#queues.set(volumeId, promise);
-    try {
-      await before;
-      return await act();
-    } finally {
-      if (this.#queues.get(volumeId) === promise) this.#queues.delete(volumeId);
-      resolve();
-    }
+    return this.#queue.run(volumeId, () => this.#exclusive(volumeId, work));
   }
 
   async #exclusive<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
@@ -231,13 +234,8 @@ class VolumeFolders implements ClusterVolumes {
   }
 }
 
-export async function asRuntimeError<T>(work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof ClusterError) throw error;
-    throw new ClusterError('RUNTIME_ERROR', messageOf(error), { cause: error });
-  }
+async function createData(path: string, disk: VolumeDisk | undefined): Promise<void> {
+  if (disk === undefined) return void (await mkdir(join(path, '_data'), { recursive: true }));
+  await createDataDisk(join(path, '_new'), disk);
+  await replaceData(path, '_old');
 }
-
-/** Backups in a folder of this host. */

@@ -11,7 +11,7 @@ export const groupScript = action('group');
 export const archiveScript = action('archive');
 export const sendTarScript = action('send-tar');
 export const receiveTarScript = action('receive-tar');
-export const restoreScript = action('restore');
+export const extractScript = action('extract');
 export const backupScript = action('backup');
 
 /** Writes everything on the folder's file system to its disk. */

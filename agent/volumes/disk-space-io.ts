@@ -5,6 +5,7 @@ import { ClusterError, hasCode, humanBytes, messageOf } from '#lib';
 
 interface Space {
   readonly freeBytes: number;
+  readonly sizeBytes: number;
   readonly text: string;
 }
 
@@ -14,11 +15,17 @@ async function spaceAt(path: string): Promise<Space> {
     const { bavail, blocks, bsize } = await statfs(path);
     const freeBytes = bavail * bsize;
     const text = `${humanBytes(freeBytes)} of ${humanBytes(blocks * bsize)} are free at ${path}`;
-    return { freeBytes, text };
+    return { freeBytes, sizeBytes: blocks * bsize, text };
   } catch (error) {
     if (dirname(path) === path) throw error;
     return spaceAt(dirname(path));
   }
+}
+
+/** What volumes with a size may reserve at `path`. The rest keeps the host above the limits of disk pressure. */
+export async function roomForDisks(path: string): Promise<number> {
+  const { freeBytes, sizeBytes } = await spaceAt(path);
+  return Math.max(0, Math.floor(freeBytes - Math.min(sizeBytes * 0.08, 8 * 2 ** 30)));
 }
 
 /** DISK_FULL unless a volume fits into `path`, which already has `presentBytes` of it. */

@@ -1,6 +1,7 @@
 /** What an interrupted restore or backup leaves in a volume's folder. */
-import { access, rename, rm } from 'node:fs/promises';
+import { access, rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { removeDisk } from './sized/disk-io.ts';
 
 /**
  * Leftovers in a volume's folder: restored files, the files they replace, the staging copy for an archive, and
@@ -20,7 +21,7 @@ export async function keepData(path: string): Promise<void> {
 
 export async function removeCopies(path: string): Promise<void> {
   await keepData(path);
-  for (const name of leftovers) await rm(join(path, name), { recursive: true, force: true });
+  for (const name of leftovers) await removeDisk(join(path, name));
 }
 
 export function ignoreMissing(error: unknown): void {

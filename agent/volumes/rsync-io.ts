@@ -10,6 +10,7 @@
  */
 import { stat, statfs, utimes } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { ClusterError, Ending, compareDebianVersions, hasCode } from '#lib';
 import type { Ms } from '#lib';
 import { runCommand } from '../host/command-io.ts';
@@ -280,5 +281,26 @@ async function* split(chunks: AsyncIterable<Uint8Array>, end: string): AsyncGene
     const records = `${rest}${Buffer.from(chunk).toString('latin1')}`.split(end);
     rest = records.pop() ?? '';
     yield records;
+  }
+}
+
+/** One pass to a folder of this host. */
+export async function copyLocally(
+  sender: RsyncSender,
+  folder: string,
+  isFinal: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const over = new AbortController();
+  const replies = new PassThrough({ objectMode: true });
+  const messages = sender.pass(isFinal, replies, AbortSignal.any([signal, over.signal]));
+  const reply = (message: Uint8Array): Promise<void> =>
+    new Promise((resolve) => replies.write(message, () => resolve()));
+  try {
+    await receivePass(folder, isFinal, { messages, reply }, signal);
+  } finally {
+    over.abort();
+    replies.end();
+    await messages.return(undefined);
   }
 }

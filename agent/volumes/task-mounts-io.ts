@@ -6,7 +6,7 @@ import { ClusterError, messageOf } from '#lib';
 import { makeFolders } from '#lib/folders-io';
 import { runCommand } from '../host/command-io.ts';
 import { isMounted, pathExists } from '../host/mounts-io.ts';
-import { asRuntimeError } from './cluster-volumes-io.ts';
+import { asRuntimeError } from './runtime-error.ts';
 import { groupScript } from './copy-scripts.ts';
 import { ignoreMissing } from './leftovers-io.ts';
 import { runScript } from './pipe-io.ts';

@@ -2,32 +2,33 @@
  * Sends and receives the files of cluster volumes. The two nodes of a move agree on the method themselves, so managers
  * of any version can run it: a receiver that can use rsync marks its `base`, and a sender that can too marks its first
  * message. Otherwise the last copy is a tar archive of all files, in the format that every version knows.
+ * Disks with btrfs send their snapshots instead.
  */
 import { randomUUID } from 'node:crypto';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
-import { VolumeSendMode, needsAnotherPass } from '#proto';
-import type { WorkReceiveVolume, WorkSendVolume } from '#proto';
-import { missingTool } from '../host/problems/tools.ts';
+import { VolumeSendMode, hasSnapshots } from '#proto';
+import type { VolumeDisk, WorkReceiveVolume, WorkSendVolume } from '#proto';
 import {
   archiveScript,
+  extractScript,
   flushScript,
   receiveTarScript,
-  restoreScript,
   sendTarScript,
   tarCopyStart,
 } from './copy-scripts.ts';
 import { writingTo } from './disk-space-io.ts';
-import { keepData, removeCopies } from './leftovers-io.ts';
-import { whilePaused } from './pause-io.ts';
 import { feedTo, outputOf, runScript } from './pipe-io.ts';
 import { RsyncSender, receivePass, rsyncVersion } from './rsync-io.ts';
-import { asideName, requireData } from './volume-folder-io.ts';
+import { createDataDisk, growDisk, readDisk, removeDisk, renameDisk } from './sized/disk-io.ts';
+import type { SizedVolumeDisks } from './sized/sized-volumes-io.ts';
+import { snapshotsMark } from './sized/snapshot-stream-io.ts';
+import { filesOf, replaceFiles, stillFiles } from './volume-files-io.ts';
+import { readState, requireData } from './volume-folder-io.ts';
 import { received, receiving, requireCurrent } from './volume-state.ts';
-import type { VolumeState } from './volume-state.ts';
+import type { VolumeLocks, VolumeState } from './volume-state.ts';
 
 /** Followed by the name of a copy. */
 const rsyncMark = 'rsync:';
@@ -44,24 +45,17 @@ interface Outgoing {
   readonly sender: RsyncSender;
 }
 
-/** Locks and state of the volumes' folders. UNAVAILABLE while a volume is locked. */
-interface Folders {
-  /** Locks the volume until `release`. Tasks may still use it. */
-  read(volumeId: string): { readonly path: string; readonly release: () => void };
-  write<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T>;
-  state(path: string): Promise<VolumeState | undefined>;
-  change(path: string, next: (state: VolumeState | undefined) => VolumeState): Promise<void>;
-}
-
 export class VolumeCopier {
-  readonly #folders: Folders;
+  readonly #folders: VolumeLocks;
+  readonly #sized: SizedVolumeDisks;
   readonly #settleMs: Ms;
   /** By volume id. Without an entry, as after a restart, a pass compares the content of all files. */
   readonly #outgoing = new Map<string, Outgoing>();
 
   /** `settleMs`: see `RsyncSender`. */
-  constructor(folders: Folders, settleMs: Ms = 2_000) {
+  constructor(folders: VolumeLocks, sized: SizedVolumeDisks, settleMs: Ms) {
     this.#folders = folders;
+    this.#sized = sized;
     this.#settleMs = settleMs;
   }
 
@@ -72,20 +66,21 @@ export class VolumeCopier {
     replies?: AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     const { volumeId, mode, base } = request;
-    const { path, release } = this.#folders.read(volumeId);
-    const data = join(path, '_data');
-    try {
-      await requireData(path);
-      requireCurrent(await this.#folders.state(path), request.sinceEpoch);
-      if (mode === VolumeSendMode.ARCHIVE) yield* archive(path, pids, this.#settleMs, signal);
-      else if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
-        yield* this.#sendPass(request, data, replies, signal);
-      else {
-        this.#outgoing.delete(volumeId);
-        yield* tarCopy(data, mode === VolumeSendMode.FINAL, signal);
-      }
-    } finally {
-      release();
+    if (base.startsWith(snapshotsMark)) return yield* this.#sized.send(request, signal);
+    using lock = new DisposableStack();
+    const { path } = lock.use(this.#folders.read(volumeId));
+    await requireData(path);
+    requireCurrent(await readState(path), request.sinceEpoch);
+    if (mode === VolumeSendMode.ARCHIVE) {
+      await using files = await stillFiles(path, pids, this.#settleMs, signal);
+      // A long backup must not hold up a restore or a move.
+      if (files.isSnapshot) lock.dispose();
+      yield* outputOf('archiving the volume', archiveScript, [files.folder], signal);
+    } else if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
+      yield* this.#sendPass(request, await filesOf(path), replies, signal);
+    else {
+      this.#outgoing.delete(volumeId);
+      yield* tarCopy(await filesOf(path), mode === VolumeSendMode.FINAL, signal);
     }
   }
 
@@ -106,38 +101,36 @@ export class VolumeCopier {
     if (isFinal) this.#outgoing.delete(volumeId);
   }
 
-  prepare({ volumeId, epoch, mode, streamId }: WorkReceiveVolume): Promise<string> {
+  prepare(request: WorkReceiveVolume): Promise<string> {
+    const { volumeId, epoch, mode, streamId, disk } = request;
+    if (isOfSnapshots(request)) return this.#sized.prepare(request);
     return this.#write(volumeId, async (path) => {
       // The current data stays until the archive is complete.
       if (mode === VolumeSendMode.ARCHIVE) {
-        receiving(await this.#folders.state(path), epoch);
+        receiving(await readState(path), epoch);
         await mkdir(path, { recursive: true });
         return '';
       }
       await this.#folders.change(path, (state) => receiving(state, epoch));
+      if (disk !== undefined) await this.#provideDisk(path, epoch, disk);
       if (streamId === '' || !(await hasRsync())) return '';
-      return `${rsyncMark}${(await this.#folders.state(path))?.copy ?? ''}`;
+      return `${rsyncMark}${(await readState(path))?.copy ?? ''}`;
     });
   }
 
   receive(
-    { volumeId, epoch, mode, keepsData }: WorkReceiveVolume,
+    request: WorkReceiveVolume,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
     reply?: Reply,
   ): Promise<void> {
+    const { volumeId, epoch, mode } = request;
+    if (isOfSnapshots(request)) return this.#sized.receive(request, chunks, signal);
     return this.#write(volumeId, async (path) => {
       if (mode === VolumeSendMode.ARCHIVE) {
-        await keepData(path);
-        try {
-          const old = keepsData ? await asideName(path) : '_old';
-          await writingTo(path, () =>
-            feedTo('restoring the volume', restoreScript, [path, old], chunks, signal),
-          );
-        } catch (error) {
-          await removeCopies(path);
-          throw error;
-        }
+        await replaceFiles(path, request, (folder) =>
+          feedTo('restoring the volume', extractScript, [folder], chunks, signal),
+        );
         await this.#folders.change(path, (state) => received(receiving(state, epoch), '', true));
         return;
       }
@@ -145,8 +138,8 @@ export class VolumeCopier {
         if (state?.phase === 'receiving' && state.epoch === epoch) return state;
         throw new ClusterError('FAILED_PRECONDITION', 'the volume is not prepared for a copy');
       };
-      prepared(await this.#folders.state(path));
-      const data = join(path, '_data');
+      prepared(await readState(path));
+      const data = await filesOf(path);
       const isFinal = mode !== VolumeSendMode.AHEAD;
       await mkdir(data, { recursive: true });
       const copy = await receiveCopy(data, isFinal, chunks, reply, signal);
@@ -155,10 +148,23 @@ export class VolumeCopier {
     });
   }
 
+  /** For a copy that is being received. */
+  async #provideDisk(path: string, epoch: number, disk: VolumeDisk): Promise<void> {
+    const [data, staged] = [join(path, '_data'), join(path, '_new')];
+    if ((await readDisk(data)) !== undefined) return growDisk(data, disk.sizeBytes);
+    await this.#folders.change(path, () => ({ epoch, phase: 'receiving', copy: '' }));
+    await removeDisk(data);
+    await createDataDisk(staged, disk);
+    await renameDisk(staged, data);
+  }
+
   #write<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T> {
     return this.#folders.write(volumeId, (path) => writingTo(path, () => work(path)));
   }
 }
+
+const isOfSnapshots = (request: WorkReceiveVolume): boolean =>
+  hasSnapshots(request) && request.mode !== VolumeSendMode.ARCHIVE;
 
 const hasRsync = async (): Promise<boolean> => (await rsyncVersion()) !== undefined;
 
@@ -199,75 +205,5 @@ async function receiveCopy(
   } finally {
     // Not awaited: a read may be pending until the request ends.
     messages.return?.().catch(() => undefined);
-  }
-}
-
-/** Maximum time that tasks stay paused; after that the backup fails. */
-const pauseMsMax: Ms = 30_000;
-/** A pause that is not worth another pass. */
-const shortPauseMs: Ms = 500;
-
-/**
- * Point-in-time tar archives of volumes.
- * `path`: the volume's folder. Files in use are copied first, and the copy is completed while the containers are paused:
- * the archive is crash-consistent, like after a power cut, which databases recover from.
- */
-async function* archive(
-  path: string,
-  pids: readonly number[],
-  settleMs: Ms,
-  signal: AbortSignal,
-): AsyncGenerator<Uint8Array> {
-  const what = 'archiving the volume';
-  const data = join(path, '_data');
-  if (pids.length === 0) {
-    yield* outputOf(what, archiveScript, [data], signal);
-    return;
-  }
-  if ((await rsyncVersion()) === undefined) throw missingTool('rsync');
-  const stage = join(path, 'archive');
-  const sender = new RsyncSender(data, settleMs);
-  try {
-    await rm(stage, { recursive: true, force: true });
-    await writingTo(path, () => mkdir(stage));
-    const tookMs: Ms[] = [];
-    while (needsAnotherPass(tookMs, shortPauseMs)) {
-      const startedAtMs = performance.now();
-      await copyLocally(sender, stage, false, signal);
-      tookMs.push(performance.now() - startedAtMs);
-    }
-    await whilePaused(pids, async () => {
-      const limit = AbortSignal.timeout(pauseMsMax);
-      try {
-        await copyLocally(sender, stage, true, AbortSignal.any([signal, limit]));
-      } catch (error) {
-        if (!limit.aborted) throw error;
-        const text = `${what} failed: its last changes were not copied within a pause of ${pauseMsMax / 1_000} s; back it up when it is less busy, or stop its tasks`;
-        throw new ClusterError('DEADLINE_EXCEEDED', text, { cause: error });
-      }
-    });
-    yield* outputOf(what, archiveScript, [stage], signal);
-  } finally {
-    await rm(stage, { recursive: true, force: true });
-  }
-}
-
-async function copyLocally(
-  sender: RsyncSender,
-  folder: string,
-  isFinal: boolean,
-  signal: AbortSignal,
-): Promise<void> {
-  const over = new AbortController();
-  const replies = new PassThrough({ objectMode: true });
-  const messages = sender.pass(isFinal, replies, AbortSignal.any([signal, over.signal]));
-  const reply = (message: Uint8Array): Promise<void> =>
-    new Promise((resolve) => replies.write(message, () => resolve()));
-  try {
-    await receivePass(folder, isFinal, { messages, reply }, signal);
-  } finally {
-    over.abort();
-    replies.end();
-    await messages.return(undefined);
   }
 }

@@ -104,23 +104,15 @@ receive-tar)
   # tar stops at the end mark; the sender counts as failed if its pipe closes before it has ended.
   cat >/dev/null
   ;;
-# Replaces all files with an archive's files, once it is complete. Arguments: volume folder, a name to keep the old
-# files under or `_old`.
-restore)
+# Writes an archive's files into the empty folder.
+extract)
   set -o pipefail
   cd "$1"
-  rm -rf _new _old; mkdir _new; cd _new
   # tar succeeds with an archive that is cut off between two files; only its last line tells whether it met the end mark.
   last=$(tar --extract --file=- --xattrs --xattrs-include='*' --acls --numeric-owner --same-owner --same-permissions \
     --verbose --block-number | tail -n 1)
   [ "${last#*: }" = '** Block of NULs **' ] || { echo 'the archive is incomplete, and the volume is unchanged' >&2; exit 1; }
   cat >/dev/null
-  cd ..
-  sync -f .
-  [ ! -e _data ] || mv _data "$2"
-  mv _new _data
-  sync -f .
-  rm -rf _old
   ;;
 # Writes an archive that only root can read, since the volume may hold secrets. First removes partial backups of the
 # same volume that have not been written to for an hour: their host went down. Arguments: path, volume name.

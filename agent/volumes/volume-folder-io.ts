@@ -1,29 +1,24 @@
 /** The folder of one cluster volume: its state, its data, and data that was set aside. */
-import {
-  access,
-  mkdir,
-  open,
-  opendir,
-  readFile,
-  readdir,
-  rename,
-  rm,
-  rmdir,
-} from 'node:fs/promises';
+import { access, mkdir, open, opendir, readFile, readdir, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { requireKnownFormat } from '#lib';
 import { CopyPhase, HeldCopy, VolumeReport } from '#proto';
-import { ignoreMissing, keepData } from './leftovers-io.ts';
+import { ignoreMissing, keepData, removeCopies } from './leftovers-io.ts';
+import { flushDisk, readDisk, removeDisk, renameDisk } from './sized/disk-io.ts';
 import { copyPhases, missingData } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
 
 const asidePattern = /^_data\.(\d{1,9})(?:-\d+)?$/;
 
-async function exists(path: string): Promise<boolean> {
+export const standbyFile = '_standby';
+export const standbyStateFile = 'standby.json';
+
+export async function exists(path: string): Promise<boolean> {
   return (await access(path).then(() => true, ignoreMissing)) === true;
 }
 
 async function hasFiles(path: string): Promise<boolean> {
+  if ((await readDisk(path)) !== undefined) return true;
   const folder = await opendir(path).catch(ignoreMissing);
   if (!folder) return false;
   try {
@@ -46,27 +41,27 @@ export async function readState(path: string): Promise<VolumeState | undefined> 
   return state;
 }
 
-/** Resolves when the state and the folder are durable. */
-export async function writeState(path: string, state: VolumeState): Promise<void> {
-  await mkdir(path, { recursive: true });
-  const temporary = join(path, 'state.new');
-  const file = await open(temporary, 'w', 0o600);
-  try {
-    await file.writeFile(JSON.stringify(state));
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(temporary, join(path, 'state.json'));
-  for (const name of [path, dirname(path)]) {
-    const folder = await open(name, 'r');
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
-  }
+export async function syncFolder(path: string): Promise<void> {
+  await using folder = await open(path, 'r');
+  await folder.sync();
 }
+
+/** Resolves when the file and the folder are durable. */
+export async function writeDurably(path: string, name: string, text: string): Promise<void> {
+  await mkdir(path, { recursive: true });
+  const temporary = join(path, name.replace(/json$/, 'new'));
+  {
+    await using file = await open(temporary, 'w', 0o600);
+    await file.writeFile(text);
+    await file.sync();
+  }
+  await rename(temporary, join(path, name));
+  await syncFolder(path);
+  await syncFolder(dirname(path));
+}
+
+export const writeState = (path: string, state: VolumeState): Promise<void> =>
+  writeDurably(path, 'state.json', JSON.stringify(state));
 
 /** DATA_LOSS if the data is missing. An empty `_data` without a state is no data: it may be a mount point. */
 export async function requireData(path: string): Promise<void> {
@@ -75,9 +70,9 @@ export async function requireData(path: string): Promise<void> {
   if (!(await exists(data)) || (await readState(path)) === undefined) throw missingData(data);
 }
 
-/** An unused name in the folder for its present data. */
-export async function asideName(path: string): Promise<string> {
-  const first = `_data.${(await readState(path))?.epoch ?? 0}`;
+/** An unused name in the folder for data of this epoch, by default its present data. */
+export async function asideName(path: string, epoch?: number): Promise<string> {
+  const first = `_data.${epoch ?? (await readState(path))?.epoch ?? 0}`;
   let name = first;
   for (let count = 2; await exists(join(path, name)); count++) name = `${first}-${count}`;
   return name;
@@ -87,27 +82,41 @@ export async function asideName(path: string): Promise<string> {
 export async function setAside(path: string): Promise<void> {
   await keepData(path);
   const data = join(path, '_data');
-  if (await hasFiles(data)) await rename(data, join(path, await asideName(path)));
+  if (await hasFiles(data)) await renameDisk(data, join(path, await asideName(path)));
 }
 
-/** Deletes everything but the data that was set aside. Needs no free space, and can be repeated. */
+/** `_new` becomes `_data`, durably. `old`: the name for the present data, which is deleted if that is `_old`. */
+export async function replaceData(path: string, old: string): Promise<void> {
+  const [staged, data] = [join(path, '_new'), join(path, '_data')];
+  await flushDisk(staged);
+  if (await exists(data)) await renameDisk(data, join(path, old));
+  await renameDisk(staged, data);
+  await syncFolder(path);
+  await removeDisk(join(path, '_old'));
+}
+
+/** Deletes everything but the data that was set aside, and a standby copy. Needs no free space, and can be repeated. */
 export async function removeData(path: string): Promise<void> {
   const removed = join(path, '_removed');
-  await rm(removed, { recursive: true, force: true });
+  await removeDisk(removed);
   // Renamed first, so that an interrupted removal leaves nothing that looks like a complete copy.
-  await rename(join(path, '_data'), removed).catch(ignoreMissing);
+  await renameDisk(join(path, '_data'), removed).catch(ignoreMissing);
+  await removeCopies(path);
   for (const name of await namesIn(path))
-    if (!asidePattern.test(name)) await rm(join(path, name), { recursive: true, force: true });
+    if (!asidePattern.test(name) && !/^_?standby/.test(name)) await removeDisk(join(path, name));
   // Fails if something was set aside.
   await rmdir(path).catch(() => undefined);
 }
 
-async function namesIn(path: string): Promise<readonly string[]> {
+export async function namesIn(path: string): Promise<readonly string[]> {
   return ((await readdir(path).catch(ignoreMissing)) ?? []).toSorted();
 }
 
 /** The copies in all folders under `directory`. */
-export async function reportOf(directory: string): Promise<VolumeReport> {
+export async function reportOf(
+  directory: string,
+  describeStandby: (path: string, volumeId: string) => Promise<HeldCopy | undefined>,
+): Promise<VolumeReport> {
   const copies: HeldCopy[] = [];
   for (const volumeId of await namesIn(directory)) {
     if (!/^[a-z0-9]+$/.test(volumeId)) continue;
@@ -121,8 +130,12 @@ export async function reportOf(directory: string): Promise<VolumeReport> {
     for (const folder of names) {
       const epoch = asidePattern.exec(folder)?.[1];
       if (epoch !== undefined)
-        copies.push({ volumeId, epoch: Number(epoch), phase: CopyPhase.SET_ASIDE, folder });
+        copies.push(
+          HeldCopy.create({ volumeId, epoch: Number(epoch), phase: CopyPhase.SET_ASIDE, folder }),
+        );
     }
+    const standby = names.includes(standbyFile) ? await describeStandby(path, volumeId) : undefined;
+    if (standby !== undefined) copies.push(standby);
   }
   return VolumeReport.create({ directory, copies });
 }

@@ -113,3 +113,15 @@ export function isRemovable(
   if (!isLeftover || state.phase === 'receiving') return state.epoch <= epoch;
   return state.phase !== 'open' && state.epoch === epoch;
 }
+
+/** The locks and the state of the volumes' folders. UNAVAILABLE while a volume is locked. */
+export interface VolumeLocks {
+  /** INVALID_ARGUMENT for a text that is no id. */
+  pathOf(volumeId: string): string;
+  /** Tasks may still use the volume. */
+  read(volumeId: string): { readonly path: string } & Disposable;
+  write<T>(volumeId: string, work: (path: string) => Promise<T>): Promise<T>;
+  change(path: string, next: (state: VolumeState | undefined) => VolumeState): Promise<void>;
+  /** The node's report may have changed. */
+  changed(): void;
+}

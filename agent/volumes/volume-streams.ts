@@ -1,7 +1,7 @@
 /** Node-to-node volume copies, as streams that do not pass through the leader. */
 import { ClusterError } from '#lib';
 import { VolumeSendMode, WorkSendVolume } from '#proto';
-import type { NodeStream } from '#proto';
+import type { NodeStream, VolumeData } from '#proto';
 import type { StreamHandler } from '../streams/stream-server.ts';
 import { isFinal } from '../task/task-spec.ts';
 import type { TaskView } from '../task/task-record.ts';
@@ -21,6 +21,18 @@ export const isMounting = (view: TaskView, volumeId: string): boolean =>
   (!isFinal(view.status.state) ||
     [...view.containers.values()].some(({ phase }) => phase === 'running'));
 
+/** Afterwards no task up to this epoch uses the volume. FAILED_PRECONDITION if one still does. */
+export async function closeVolume(
+  { volumeId, epoch, sinceEpoch }: VolumeData,
+  { volumes, currentTasks }: VolumeSource,
+): Promise<void> {
+  // In this order: no task can begin to use it after the check.
+  await volumes.close(volumeId, epoch, sinceEpoch);
+  const user = currentTasks().find((view) => isMounting(view, volumeId));
+  if (user !== undefined)
+    throw new ClusterError('FAILED_PRECONDITION', `task ${user.task.id} still uses the volume`);
+}
+
 /** The data in chunks. FAILED_PRECONDITION for the final copy of a volume that a task still uses. */
 export async function* volumeData(
   request: WorkSendVolume,
@@ -28,17 +40,14 @@ export async function* volumeData(
   signal: AbortSignal,
   replies?: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  const { volumeId, epoch, mode } = request;
-  // In this order: no task can begin to use it after the check.
-  if (mode === VolumeSendMode.FINAL) await volumes.close(volumeId, epoch, request.sinceEpoch);
-  const users = (): TaskView[] => currentTasks().filter((view) => isMounting(view, volumeId));
-  const [user] = users();
-  if (mode === VolumeSendMode.FINAL && user !== undefined)
-    throw new ClusterError('FAILED_PRECONDITION', `task ${user.task.id} still uses the volume`);
-  const pids = pidsOf(users());
+  const { volumeId, mode } = request;
+  const source = { volumes, currentTasks };
+  if (mode === VolumeSendMode.FINAL) await closeVolume(request, source);
+  const pids = pidsUsing([volumeId], source);
+  const isFromFiles =
+    mode === VolumeSendMode.ARCHIVE && !(await volumes.sized.hasSnapshots(volumeId));
   const requireSameUsers = (): void => {
-    if (mode !== VolumeSendMode.ARCHIVE || pidsOf(users()).every((pid) => pids.includes(pid)))
-      return;
+    if (!isFromFiles || pidsUsing([volumeId], source).every((pid) => pids.includes(pid))) return;
     const text = 'a task started during the backup, so it would not be consistent: try again';
     throw new ClusterError('UNAVAILABLE', text);
   };
@@ -52,8 +61,13 @@ export async function* volumeData(
   if (pids.length === 0) requireSameUsers();
 }
 
-const pidsOf = (views: readonly TaskView[]): readonly number[] =>
-  views
+/** The processes of the running containers whose tasks mount one of the volumes. */
+export const pidsUsing = (
+  volumeIds: readonly string[],
+  { currentTasks }: VolumeSource,
+): readonly number[] =>
+  currentTasks()
+    .filter((view) => volumeIds.some((id) => isMounting(view, id)))
     .flatMap((view) => [...view.containers.values()])
     .flatMap(({ phase, pid }) => (phase === 'running' ? [pid] : []));
 

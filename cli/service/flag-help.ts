@@ -84,7 +84,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--max-unavailable <n|n%>':
     'disruption budget: maximum number of tasks that may be unavailable during drains, preemption and rebalancing; none = no budget',
   '--on-volume-loss <action>':
-    "action when a volume's node is lost: wait or empty; empty starts the task elsewhere with an empty volume (default wait)",
+    "action when a volume's node is lost: wait, standby or empty; after a minute, the last two start the task elsewhere, with the standby copy or an empty volume (default wait)",
   '--start-order <order>':
     'start order of slots: parallel or ordered; with ordered, each waits until all lower slots are ready (default parallel)',
   '--at-most-one':
@@ -236,7 +236,7 @@ export const listHelp: Readonly<Record<string, ListHelp>> = {
     create: 'attach a volume, cluster, scratch, bind or tmpfs mount',
     add: 'add or update a volume, cluster, scratch, bind or tmpfs mount',
     details:
-      ', e.g. type=bind,source=/srv,target=/data; other fields are readonly, existing, volume-nocopy, tmpfs-size, tmpfs-mode',
+      ', e.g. type=bind,source=/srv,target=/data; other fields are readonly, existing, volume-nocopy, volume-size, tmpfs-size, tmpfs-mode',
     remove: 'remove a mount by its target path',
     key: '<target>',
   },

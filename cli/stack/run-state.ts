@@ -5,6 +5,7 @@ import { ControlService, StackRunStatus } from '#proto';
 import type { Cli } from '../cli.ts';
 import { addWaitFlags, timeoutOf } from '../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../service/progress/wait-flags.ts';
+import type { Connection } from '#client/connection';
 import { lastOutput } from '#client/logs/last-output';
 import { stackDisplay } from './progress-display.ts';
 import type { Action } from '#client/stack/run-state';
@@ -12,6 +13,22 @@ import { awaitRunState } from '#client/stack/run-state';
 
 interface Options extends WaitFlags {
   readonly quiet?: boolean;
+}
+
+/** FAILED_PRECONDITION if a service has failed, after the output of its task. */
+export async function requireStarted(
+  cli: Cli,
+  connection: Connection,
+  name: string,
+  { failedService, failedTaskId, message }: StackRunStatus,
+): Promise<void> {
+  if (failedService === '') return;
+  const output = failedTaskId === '' ? [] : await lastOutput(cli, connection, failedTaskId);
+  for (const line of output) cli.terminal.err(`${line}\n`);
+  throw new ClusterError(
+    'FAILED_PRECONDITION',
+    `stack ${name} has not started completely: service ${failedService} failed: ${message}; see 'tsctl stack ps ${name}'`,
+  );
 }
 
 async function run(cli: Cli, ref: string, action: Action, options: Options): Promise<void> {
@@ -25,17 +42,12 @@ async function run(cli: Cli, ref: string, action: Action, options: Options): Pro
       : await connection.call(ControlService.stopStack, { ref, isRestart: action === 'restart' });
   const name = stack?.name ?? ref;
   try {
-    const { failedService, failedTaskId, message } =
+    const status =
       options.detach === true
         ? StackRunStatus.create()
         : await awaitRunState(cli, connection, name, action, timeoutMs, show);
-    if (failedService === '') return cli.terminal.out(`${name}\n`);
-    const output = failedTaskId === '' ? [] : await lastOutput(cli, connection, failedTaskId);
-    for (const line of output) cli.terminal.err(`${line}\n`);
-    throw new ClusterError(
-      'FAILED_PRECONDITION',
-      `stack ${name} has not started completely: service ${failedService} failed: ${message}; see 'tsctl stack ps ${name}'`,
-    );
+    await requireStarted(cli, connection, name, status);
+    cli.terminal.out(`${name}\n`);
   } catch (error) {
     if (!cli.signal.aborted) throw error;
     cli.terminal.out(

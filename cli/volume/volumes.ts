@@ -1,4 +1,5 @@
-import { Volume, VolumeMovePhase, isMissing, toFields, toJson } from '#proto';
+import { humanMemory } from '#lib';
+import { Volume, VolumeMovePhase, diskOf, isMissing, toFields, toJson } from '#proto';
 import type { Node } from '#proto';
 import type { Connection } from '#client/connection';
 import { listNodes } from '#client/lists';
@@ -69,4 +70,27 @@ export async function backupWarnings(
   if (volume?.spec?.backup?.url !== '') return [];
   const hostnames = await hostnamesOf(connection);
   return sameNodeWarning(volume, (id) => hostnames.get(id) ?? id);
+}
+
+/** What keeps a volume with a size from getting a node, or its standby copy. */
+export async function storageWarnings(
+  connection: Connection,
+  volume: Volume | undefined,
+): Promise<readonly string[]> {
+  const storage = volume?.spec?.storage;
+  if (volume === undefined || storage === undefined) return [];
+  const { sizeBytes, filesystem } = diskOf(storage);
+  const others = (await listNodes(connection)).filter(({ id }) => id !== volume.nodeId);
+  const reports = others.flatMap(({ description }) => description?.volumeReport ?? []);
+  const able = reports.filter(({ filesystems }) => filesystems.includes(filesystem));
+  const roomy = able.filter(({ freeBytes }) => freeBytes >= sizeBytes).length;
+  const needsHome = volume.nodeId === '';
+  const needsStandby = storage.standbyPeriodMs > 0 && !volume.standby?.nodeId;
+  if (roomy >= Number(needsHome) + Number(needsStandby)) return [];
+  const unsupported = reports.find((one) => one.unsupported[filesystem])?.unsupported[filesystem];
+  const why = able.length === 0 && unsupported !== undefined ? `: ${unsupported}` : '';
+  const room = `has ${filesystem} and ${humanMemory(sizeBytes)} to spare${why}`;
+  return needsHome && roomy === 0
+    ? [`tasks that mount the volume will wait, because no node ${room}`]
+    : [`the volume gets no standby copy until a second node ${room}`];
 }

@@ -23,6 +23,7 @@ export type AgentAnswer = Extract<
       | 'volumeReady'
       | 'volumeChunk'
       | 'backupArchives'
+      | 'snapshotIds'
       | 'foundBlobs'
       | 'nodeUsage'
       | 'recentUsage'
@@ -273,6 +274,7 @@ export class AgentRequestRouter {
       case 'volumeReady':
       case 'volumeChunk':
       case 'backupArchives':
+      case 'snapshotIds':
       case 'foundBlobs':
       case 'nodeUsage':
       case 'recentUsage':

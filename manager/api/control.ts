@@ -47,6 +47,7 @@ import { statsHandlers } from './services/task-stats.ts';
 import { taskHandlers } from './services/tasks.ts';
 import { usageHandlers } from './services/usage.ts';
 import { upgradeHandlers } from './nodes/upgrade-node.ts';
+import { snapshotHandlers } from './volumes/snapshots.ts';
 import { volumeBackupHandlers } from './volumes/volume-backups.ts';
 import { volumeDataHandlers } from './volumes/volume-data.ts';
 import { volumeHandlers } from './volumes/volumes.ts';
@@ -73,6 +74,7 @@ const groups = [
   volumeHandlers,
   volumeDataHandlers,
   volumeBackupHandlers,
+  snapshotHandlers,
   localVolumeHandlers,
   serviceHandlers,
   stackHandlers,

@@ -163,6 +163,11 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   backupVolume: write('volume', 'backup', 'deployer'),
   listVolumeBackups: read('volume', 'backups', 'deployer'),
   restoreVolume: write('volume', 'restore', 'deployer'),
+  createSnapshot: write('volume', 'snapshot', 'deployer'),
+  listSnapshots: read('volume', 'snapshots', 'viewer'),
+  removeSnapshot: write('volume', 'remove-snapshot', 'deployer'),
+  restoreSnapshot: write('volume', 'restore-snapshot', 'deployer'),
+  cloneVolume: write('volume', 'clone', 'deployer'),
   // Local volumes have no owner.
   convertVolume: write('local-volume', 'convert', 'deployer', clusterWide),
   removeLocalVolume: write('local-volume', 'remove', 'deployer', clusterWide),

@@ -48,6 +48,8 @@ export interface ControlOptions {
   /** This manager's node. */
   readonly nodeId: string;
   readonly store: Store;
+  /** The store is a fork, and nodes must not be asked to change anything. */
+  readonly isDryRun?: boolean;
   /** Without it, as in dry runs, nothing is recorded. */
   readonly audit?: AuditLog | undefined;
   /** Past events, and the last output of failed tasks. */

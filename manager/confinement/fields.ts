@@ -177,7 +177,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
 
   fields(
     proto.VolumeSpec,
-    'driver isShared',
+    'driver isShared storage',
     {
       labels: sharing,
       options: (options) =>
@@ -185,6 +185,10 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
       backup: (backup) => ({ kind: 'backup', backup }),
     },
     'name',
+  ),
+  fields(
+    proto.VolumeStorage,
+    `sizeBytes filesystem snapshotPeriodMs snapshotKeep skipsDeploymentSnapshots standbyPeriodMs`,
   ),
   fields(proto.VolumeBackupPolicy, '', {}, 'periodMs keep nodeId directory url secret'),
 
@@ -313,7 +317,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     proto.Mount,
     // Content is copied, and a subpath is opened, without following links.
     `target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared subpath
-     isInMemory isOpenToAll`,
+     isInMemory isOpenToAll storage`,
     {
       source: (_, mount) => mountAccess(mount),
       // Another container could replace the file with a link, which the runtime would follow on the node.

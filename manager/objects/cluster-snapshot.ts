@@ -4,7 +4,7 @@ import type { Node, Task } from '#proto';
 import { ClusterView, Meter, scoringOf } from '#scheduler';
 import type { ImageIndex, Pause, ScoringConfig } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
-import { volumeLocation } from '../tasks/volume-location.ts';
+import { spaceClaim, volumeLocation } from '../tasks/volume-location.ts';
 
 /** Objects read per turn of the event loop. */
 const slice = { itemsMax: 2_000, bytesMax: Infinity } as const;
@@ -61,6 +61,7 @@ export class ClusterSnapshot {
     for (const volume of image.list('volume')) {
       const location = volumeLocation(volume, (id) => this.node(id));
       if (location !== undefined) this.view.volumes.set(volume.spec?.name ?? '', location);
+      if (!volume.isRemoving) this.view.volumes.claim(volume.spec?.name ?? '', spaceClaim(volume));
     }
     for (const task of image.list('task')) {
       this.view.setTask(task);

@@ -9,7 +9,7 @@ import type { Node, Service, Task } from '#proto';
 import { acceptsTask } from '#scheduler';
 import { never } from './plan.ts';
 import type { PlanContext } from './plan.ts';
-import { acceptsEmptyVolume, keepsAddresses } from '../tasks/service-config.ts';
+import { acceptsEmptyVolume, acceptsStandby, keepsAddresses } from '../tasks/service-config.ts';
 import { TaskComparer } from '../tasks/task-comparer.ts';
 import { stateOf } from '../tasks/task-state.ts';
 import { lossDelayMs } from '../volumes/plan-volume.ts';
@@ -28,8 +28,9 @@ export function keptUntilMs(context: PlanContext, service: Service, task: Task, 
     context.volumeVerdict?.(task) !== 'gone' &&
     !new TaskComparer(service, (id) => context.node(id)).isOutdated(task);
   if (!isKept) return 0;
-  const startsEmpty = task.volumes.length > 0 && acceptsEmptyVolume(service);
-  return startsEmpty ? (node.status?.changedAtMs ?? 0) + lossDelayMs : never;
+  const givesUpData =
+    task.volumes.length > 0 && (acceptsEmptyVolume(service) || acceptsStandby(service));
+  return givesUpData ? (node.status?.changedAtMs ?? 0) + lossDelayMs : never;
 }
 
 /** Whether the replacement takes over the task's addresses, so that it cannot be prepared while the task is kept. */

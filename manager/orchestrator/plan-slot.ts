@@ -103,6 +103,7 @@ function judgeNode(context: PlanContext, service: Service, task: Task): NodeVerd
   if (node.status?.state === NodeState.DOWN) return judgeDownNode(context, service, task, node);
   const volumes = task.volumes.length === 0 ? undefined : context.volumeVerdict?.(task);
   if (volumes === 'gone') return leave('the data of its volume was replaced');
+  if (volumes === 'stop') return leave('its volume is being restored or converted', true);
   const isDrained = node.spec?.availability === Availability.DRAIN;
   if (!isDrained && volumes !== 'leave') return stay;
   // Its data is copied first, while it runs.

@@ -209,6 +209,7 @@ export class ServiceOrchestrator implements LeaderLoop {
         if (event.kind !== 'update' || event.old.nodeId === '') break;
         if (
           isLeaving(event.object) ||
+          event.object.operation?.isStopping === true ||
           event.object.epoch !== event.old.epoch ||
           event.object.nodeId !== event.old.nodeId
         )

@@ -200,9 +200,10 @@ export function restoredState(
         stamp({ ...node, description: { ...node.description, volumeReport: undefined } }),
       );
   const search = { startedAtMs: nowMs, formerManagers: hostnames(removed) };
+  const unfinished = { move: undefined, operation: undefined, standby: undefined };
   for (const volume of backup.list('volume'))
     if (!volume.isRemoving && !isMountedAnywhere(volume))
-      next.put('volume', stamp({ ...volume, move: undefined, failedMoves: [], search }));
+      next.put('volume', stamp({ ...volume, ...unfinished, failedMoves: [], search }));
   const workerIds = new Set(workers.map(({ id }) => id));
   const holders = holdersOf(backup);
   let holderCount = 0;

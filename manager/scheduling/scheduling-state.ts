@@ -8,7 +8,8 @@ import { ClusterView, defaultScoring, scoringOf } from '#scheduler';
 import type { ImageIndex, ScoringConfig } from '#scheduler';
 import { isWanted, stateOf } from '../tasks/task-state.ts';
 import type { StoreEvent } from '../store/types.ts';
-import { volumeLocation } from '../tasks/volume-location.ts';
+import { isSame } from '../tasks/task-comparer.ts';
+import { spaceClaim, volumeLocation } from '../tasks/volume-location.ts';
 import { Nominations } from './nominations.ts';
 import { TaskQueue } from './task-queue.ts';
 import type { Wake } from './task-queue.ts';
@@ -105,12 +106,18 @@ export class SchedulingState {
   setVolume(volume: Volume): void {
     const location = volumeLocation(volume, (id) => this.view.node(id)?.node);
     this.view.volumes.set(volume.spec?.name ?? '', location);
+    const claim = spaceClaim(volume);
+    const before = this.view.volumes.claim(volume.spec?.name ?? '', claim);
+    // It may need less now, or leave a node that had yet to reserve its space.
+    if (before !== undefined && !isSame(before, claim))
+      if (location === undefined) this.queue.wakeAll();
+      else for (const nodeId of before.nodeIds) this.wake('node-volumes', nodeId);
   }
 
   #applyVolume({ kind, object, old }: Extract<StoreEvent, { readonly table: 'volume' }>): void {
     if (kind === 'remove') {
       // The name of a volume that is being removed may belong to another one.
-      if (!object.isRemoving) this.view.volumes.set(object.spec?.name ?? '', undefined);
+      if (!object.isRemoving) this.setVolume({ ...object, isRemoving: true });
       return;
     }
     if (object.isRemoving && old?.isRemoving === true) return;

@@ -85,7 +85,7 @@ function assign(tx: WriteTransaction, placement: Placement, context: WriteContex
   const { nodeId } = placement;
   const task = validTask(tx, placement.task.id, nodeId, context);
   if (task === undefined) return;
-  const volumes = assignVolumes(tx, task, nodeId, context.random);
+  const volumes = assignVolumes(tx, task, nodeId, context);
   if (volumes === undefined) return;
   const status = statusWith(task, {
     state: TaskState.ASSIGNED,

@@ -69,18 +69,21 @@ export function nodeWakes(old: Node, node: Node): readonly WakeEvent[] {
     resources: had,
     volumes: kept,
     pressures: _had,
-    volumeReport: _held,
+    volumeReport: held,
     ...before
   } = old.description ?? {};
   const {
     resources: has,
     volumes,
     pressures: _has,
-    volumeReport: _holds,
+    volumeReport: holds,
     ...after
   } = node.description ?? {};
   if (!isSame(had, has)) events.push('node-resources');
-  if (!isSame(kept, volumes)) events.push('node-volumes');
+  const hasMoreSpace =
+    (holds?.freeBytes ?? 0) > (held?.freeBytes ?? 0) ||
+    !isSame(held?.filesystems, holds?.filesystems);
+  if (!isSame(kept, volumes) || hasMoreSpace) events.push('node-volumes');
   if (
     !isSame(old.spec?.labels, node.spec?.labels) ||
     !isSame(before, after) ||

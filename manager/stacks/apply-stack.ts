@@ -11,6 +11,7 @@ import type {
   StackSpec,
   UpdateStatus,
   VolumeSpec,
+  VolumeStorage,
 } from '#proto';
 import { stackLabel } from '#scheduler';
 import { within } from '#spec/validation';
@@ -174,7 +175,8 @@ class StackWriter {
     const backup = spec.backup ?? present.spec?.backup;
     // Likewise. Compose files declare it on the mounts.
     const isShared = spec.isShared || present.spec?.isShared === true;
-    const next = volumeAfter(this.#tx, present, { ...spec, backup, isShared });
+    const storage = withManualSchedules(spec.storage, present.spec?.storage);
+    const next = volumeAfter(this.#tx, present, { ...spec, backup, isShared, storage });
     if (isSame(next.spec, present.spec)) return UNCHANGED;
     this.#tx.update('volume', next);
     return UPDATED;
@@ -397,6 +399,24 @@ class StackWriter {
     const next = serviceAfter(service, { spec, imageDigests, nowMs });
     this.#tx.update('service', { ...next, dependencyStatus: waitingForAll(spec) });
   }
+}
+
+/** As with backups, what the files do not mention stays as it was set by hand. */
+function withManualSchedules(
+  given: VolumeStorage | undefined,
+  present: VolumeStorage | undefined,
+): VolumeStorage | undefined {
+  if (given === undefined || present === undefined) return given ?? present;
+  const isExt4 = given.filesystem === 'ext4';
+  const { snapshotPeriodMs, snapshotKeep } = given.snapshotPeriodMs > 0 || isExt4 ? given : present;
+  return {
+    ...given,
+    filesystem: given.filesystem || present.filesystem,
+    snapshotPeriodMs,
+    snapshotKeep,
+    skipsDeploymentSnapshots: given.skipsDeploymentSnapshots || present.skipsDeploymentSnapshots,
+    standbyPeriodMs: given.standbyPeriodMs || (isExt4 ? 0 : present.standbyPeriodMs),
+  };
 }
 
 /** Current credentials take precedence over an earlier revision's, which may have been revoked. */

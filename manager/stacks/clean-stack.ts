@@ -17,6 +17,7 @@ import { servicesWith } from '../secrets/file-users.ts';
 import { filesOfSpec } from '../store/file-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { servicesMounting } from '../volumes/service-volumes.ts';
+import { volumesOfStack } from './stack-snapshots.ts';
 import { servicesOfStack, startRemoval } from './apply-stack.ts';
 import { leftServices, stackRevisions } from './stack-revisions.ts';
 import { keyLabel, policies, policyLabel } from '#spec/namespace';
@@ -389,9 +390,6 @@ function localVolumesOf(tx: ReadTransaction, stack: string): ReadonlySet<string>
     );
   return new Set(mounts.map(({ source }) => source));
 }
-
-const volumesOfStack = (tx: ReadTransaction, stack: string): readonly Volume[] =>
-  [...tx.list('volume')].filter((volume) => !volume.isRemoving && isOfStack(volume, stack));
 
 /**
  * Removes the volumes that the removal of a stack has kept, and returns a line for each that stays. Undefined if the

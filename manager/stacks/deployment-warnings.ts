@@ -1,4 +1,5 @@
 /** Effects of a deployment that its list of changes does not show. */
+import { humanMemory } from '#lib';
 import { MountKind, StackChangeKind, writtenMountsOf } from '#proto';
 import type { PortConfig, Service, ServiceSpec, StackChange, StackSpec } from '#proto';
 import { stackLabel } from '#scheduler';
@@ -98,5 +99,14 @@ export function emptyVolumeWarnings(
         ? `${name}: ${target} is now the new, empty volume ${source}, and its data stays in ${old.source}: to use that data, restore the earlier mount`
         : [];
     });
+  });
+}
+
+/** After the deployment: volumes that are larger than the files say. */
+export function keptSizeWarnings(tx: ReadTransaction, { volumes }: StackSpec): readonly string[] {
+  return volumes.flatMap(({ name, storage }) => {
+    const sizeBytes = tx.byName('volume', name)?.disk?.sizeBytes ?? 0;
+    if (storage === undefined || storage.sizeBytes >= sizeBytes) return [];
+    return `volume ${name} keeps its size of ${humanMemory(sizeBytes)}, because volumes cannot shrink`;
   });
 }

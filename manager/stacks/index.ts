@@ -10,6 +10,7 @@ export { contentOf, findStackRevision, hiddenValuesOf, stackRevisions } from './
 export { requestRunState } from './stop-stack.ts';
 export {
   emptyVolumeWarnings,
+  keptSizeWarnings,
   movedPortWarnings,
   renamedWarnings,
   staleFileWarnings,

@@ -80,6 +80,7 @@ export class StackLoop implements LeaderLoop {
     if (table === 'stack') return true;
     if (this.#open.size === 0) return false;
     if (table === 'service') return this.#open.has(object.spec?.labels[stackLabel] ?? '');
+    if (table === 'volume') return this.#open.has(object.spec?.labels[stackLabel] ?? '');
     // A global service needs a task on each node.
     return table === 'task' ? this.#open.has(object.labels[stackLabel] ?? '') : table === 'node';
   }

@@ -122,7 +122,16 @@ export type RunStep =
 function stopStep(tx: ReadTransaction, stack: Stack, nowMs: Ms): RunStep {
   const live = servicesOfStack(tx, stack.name).filter((one) => !one.isStopped || hasTasks(tx, one));
   if (live.length === 0) {
-    const state = runStateOf(stack) === RESTARTING ? STARTING : STOPPED;
+    const sinceMs = stack.runStatus?.changedAtMs ?? 0;
+    const volumes = [...tx.list('volume')];
+    // A rollback restores their data. The services must not start with only a part of it.
+    if (volumes.some(({ operation }) => operation?.stack === stack.name))
+      return { kind: 'wait', recheckAtMs: Infinity };
+    const isFailed = volumes.some(
+      ({ failedOperation: failed }) =>
+        failed?.stack === stack.name && failed.startedAtMs === sinceMs,
+    );
+    const state = runStateOf(stack) === RESTARTING && !isFailed ? STARTING : STOPPED;
     return { kind: 'status', status: StackRunStatus.create({ state, changedAtMs: nowMs }) };
   }
   const needed = new Set(

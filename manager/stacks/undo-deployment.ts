@@ -14,6 +14,7 @@ import type { FileKind } from '../objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isJobSpec } from '../tasks/job-config.ts';
 import { isRunning, isWanted } from '../tasks/task-state.ts';
+import { withPresentDisk } from '../volumes/volume-changes.ts';
 import { codecOf, isObjectAsDeployed, isServiceAsDeployed, withLaterSettings } from './baseline.ts';
 import type { ObjectType } from './baseline.ts';
 import { deployedService } from './deployment-outcome.ts';
@@ -40,7 +41,8 @@ function restoreObject(tx: WriteTransaction, entry: ObjectBaseline): boolean {
   const [earlier, present] = [tx.get(type, entry.id), tx.get(type, entry.deployedId)];
   if (earlier === undefined || present === undefined) return false;
   const spec = codecOf(type).decode(entry.spec);
-  if (earlier.id === present.id) tx.update(type, { ...earlier, spec });
+  if ('epoch' in earlier) tx.update('volume', { ...earlier, spec: withPresentDisk(earlier, spec) });
+  else if (earlier.id === present.id) tx.update(type, { ...earlier, spec });
   else if ('isReplaced' in earlier && 'isReplaced' in present) {
     tx.update(type, { ...present, isReplaced: true });
     tx.update(type, { ...earlier, spec, isReplaced: false });

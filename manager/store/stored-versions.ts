@@ -5,7 +5,7 @@
  */
 
 /** The highest version that this build supports. Increment it with the first addition after a release. */
-export const storeVersion = 6;
+export const storeVersion = 7;
 
 /** Set by users: rejected below this cluster version. */
 export const neededVersions: Readonly<Record<string, number>> = {
@@ -122,6 +122,19 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'ServiceSpec.networkPolicies': 6,
   'ServiceSpec.autoscale': 5,
   'Service.autoscaleStatus': 5,
+  'VolumeSpec.storage': 7,
+  'Mount.storage': 7,
+  'ServiceSpec.volumeLoss=STANDBY': 7,
+  'Volume.disk': 7,
+  'Volume.operation': 7,
+  'Volume.failedOperation': 7,
+  'Volume.standby': 7,
+  'Volume.lastSnapshot': 7,
+  'Volume.failover': 7,
+  'TaskVolume.disk': 7,
+  'TaskVolume.snapshot': 7,
+  'StackRevision.snapshot': 7,
+  'StackRevision.snapshotVolumeIds': 7,
 };
 
 /** Set by the cluster itself, in fields of stored objects: omitted below this cluster version. */

@@ -40,6 +40,11 @@ export function keepsAddresses(service: Service | undefined, slot: number): bool
   return slot > 0 && slot <= replicasOf(service);
 }
 
+/** Whether its tasks start with the standby copy if the data is lost. */
+export function acceptsStandby(service: Service | undefined): boolean {
+  return service?.spec?.volumeLoss === VolumeLossAction.STANDBY;
+}
+
 /** Whether its tasks start with an empty volume if the data is lost. */
 export function acceptsEmptyVolume(service: Service | undefined): boolean {
   return service?.spec?.volumeLoss === VolumeLossAction.EMPTY;

@@ -1,7 +1,9 @@
 /** Where tasks that mount a volume may run, as the scheduler sees it. */
-import { NodeState, VolumeMovePhase } from '#proto';
+import { NodeState, VolumeMovePhase, diskOf } from '#proto';
 import type { Node, Volume } from '#proto';
-import type { VolumeLocation } from '#scheduler';
+import { operationStates } from '#spec/volume-text';
+import { VolumeIndex } from '#scheduler';
+import type { SpaceClaim, VolumeLocation } from '#scheduler';
 
 /** Whether each node mounts the storage itself, so that there is nothing to move. */
 export function isMountedAnywhere({ spec }: Volume): boolean {
@@ -31,6 +33,35 @@ export function endangersKept({ oldCopies }: Volume, node: Node | undefined): bo
   return isOld && oldCopies.some(({ nodeId, isKept }) => isKept && nodeId === node?.id);
 }
 
+/** Undefined for a folder. */
+export function spaceClaim(volume: Volume): SpaceClaim | undefined {
+  const { id: volumeId, nodeId, move, standby, operation, spec } = volume;
+  const disk = nodeId === '' ? diskOf(spec?.storage) : (operation?.disk ?? volume.disk);
+  if (disk === undefined || volume.isRemoving) return undefined;
+  const nodeIds = [nodeId, move?.nodeId ?? '', standby?.targetId ?? ''].filter((id) => id !== '');
+  return { volumeId, disk, nodeIds };
+}
+
+/** With the claims and locations of these volumes. */
+export function volumeIndexOf(volumes: Iterable<Volume>): VolumeIndex {
+  const index = new VolumeIndex();
+  for (const volume of volumes) {
+    if (volume.isRemoving) continue;
+    index.claim(volume.spec?.name ?? '', spaceClaim(volume));
+    index.set(
+      volume.spec?.name ?? '',
+      volumeLocation(volume, () => undefined),
+    );
+  }
+  return index;
+}
+
+/** What a node has yet to reserve for these volumes. */
+export function pendingBytesIn(volumes: Iterable<Volume>): (node: Node) => number {
+  const index = volumeIndexOf(volumes);
+  return (node) => index.pendingBytes(node);
+}
+
 /** Undefined if any node will do. */
 export function volumeLocation(volume: Volume, nodeOf: NodeOf): VolumeLocation | undefined {
   const { nodeId, move } = volume;
@@ -38,6 +69,8 @@ export function volumeLocation(volume: Volume, nodeOf: NodeOf): VolumeLocation |
   if (volume.search !== undefined)
     return { nodeId: '', state: 'has not been located since the cluster was restored' };
   if (nodeId === '') return undefined;
+  if (volume.operation?.isStopping === true)
+    return { nodeId: '', state: operationStates[volume.operation.kind] };
   const isFallback = volume.failedMoves.length > 0;
   if (!isLeaving(volume)) return { nodeId, state: `is on ${nameOf(nodeOf, nodeId)}`, isFallback };
   const target = move?.nodeId ?? '';

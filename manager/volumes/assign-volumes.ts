@@ -1,13 +1,15 @@
 /** Pins a task's volumes to its node, in the transaction that assigns the task. */
 import { newId } from '#lib';
-import type { Random } from '#lib';
-import { TaskVolume, Volume, VolumeSpec, clusterMountsOf } from '#proto';
-import { clusterVolumesOf } from '#spec/template/task-templates';
-import type { Task } from '#proto';
+import type { Ms, Random } from '#lib';
+import { StackState, TaskVolume, Volume, VolumeSpec } from '#proto';
+import { clusterMountsOf, hasSnapshots, timedSnapshotId } from '#proto';
+import { clusterVolumesOf, mountDisksOf, mountStorageOf } from '#spec/template/task-templates';
+import type { Task, VolumeStorage } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { WriteTransaction } from '../store/types.ts';
-import { isLeaving, isMountedAnywhere } from '../tasks/volume-location.ts';
-import { startEmpty } from './volume-changes.ts';
+import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
+import { isLeaving, isMountedAnywhere, volumeIndexOf } from '../tasks/volume-location.ts';
+import { startEmpty, withPresentDisk } from './volume-changes.ts';
 
 const none: readonly TaskVolume[] = [];
 
@@ -19,7 +21,7 @@ export function assignVolumes(
   tx: WriteTransaction,
   task: Task,
   nodeId: string,
-  random: Random,
+  { random, nowMs }: { readonly random: Random; readonly nowMs: Ms },
 ): readonly TaskVolume[] | undefined {
   const names = clusterVolumesOf(task);
   if (names.length === 0) return none;
@@ -28,11 +30,20 @@ export function assignVolumes(
     volume !== undefined &&
     (isLeaving(volume) ||
       volume.search !== undefined ||
+      volume.operation?.isStopping === true ||
       (volume.nodeId !== '' && volume.nodeId !== nodeId));
   if (found.some(isElsewhere)) return undefined;
+  const settings = mountStorageOf(task);
+  const isPlacing = (volume: Volume | undefined, at: number): boolean =>
+    !volume?.nodeId && (volume?.spec?.storage ?? settings.get(names[at] ?? '')) !== undefined;
+  const node = tx.get('node', nodeId);
+  // Other tasks of this pass may have taken the space.
+  if (found.some(isPlacing) && node !== undefined)
+    if (volumeIndexOf(tx.list('volume')).lackOfSpace(node, names, mountDisksOf(task)) !== undefined)
+      return undefined;
   return names.map((name, index) => {
     const present = found[index];
-    const volume = present ?? newVolume(name, task, random);
+    const volume = withMountStorage(present ?? newVolume(name, task, random), settings.get(name));
     const next =
       volume.nodeId !== '' || isMountedAnywhere(volume) ? volume : startEmpty(volume, nodeId);
     if (present === undefined) tx.create('volume', next);
@@ -45,8 +56,32 @@ export function assignVolumes(
       sinceEpoch,
       isNew,
       options: spec?.options ?? {},
+      disk: isNew ? next.disk : undefined,
+      snapshot: needsSnapshot(tx, task, next)
+        ? timedSnapshotId(nowMs, 'deployment', 'before-update')
+        : '',
     });
   });
+}
+
+/** A volume that a task has created follows the task's settings, as far as a disk can change. */
+function withMountStorage(volume: Volume, storage: VolumeStorage | undefined): Volume {
+  if (storage === undefined || !volume.isAutomatic || volume.spec === undefined) return volume;
+  const spec = withPresentDisk(volume, { ...volume.spec, storage });
+  return isSame(spec, volume.spec) ? volume : { ...volume, spec };
+}
+
+/** Whether the task is the first of a changed service to mount the volume. A stack's deployment has taken its own snapshots. */
+function needsSnapshot(tx: WriteTransaction, task: Task, volume: Volume): boolean {
+  const { id, isFresh, spec } = volume;
+  if (!hasSnapshots(volume) || isFresh || spec?.storage?.skipsDeploymentSnapshots) return false;
+  const state = tx.byName('stack', spec?.labels[stackLabel] ?? '')?.status?.state;
+  if (state === StackState.DEPLOYING || state === StackState.ROLLING_BACK) return false;
+  const [last] = [...tx.tasksOfService(task.serviceId)]
+    .filter(({ volumes }) => volumes.some(({ volumeId }) => volumeId === id))
+    .toSorted((a, b) => b.specVersion - a.specVersion);
+  if (last === undefined || last.specVersion >= task.specVersion) return false;
+  return !isSame(last.spec, task.spec) || !areSameDigests(last.imageDigests, task.imageDigests);
 }
 
 /** A per-replica volume belongs to the stack and is removed with its volumes. One with a fixed name may be shared. */

@@ -6,17 +6,32 @@ import {
   NodeState,
   VolumeMove,
   VolumeMovePhase,
+  diskOf,
   heldCopy,
   isMissing,
   nodeNotReady,
+  standbyCopy,
 } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
+import { operationStates } from '#spec/volume-text';
 import { findNode, findVolume } from '../objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isWanted } from '../tasks/task-state.ts';
-import { endangersKept, isLost, isMountedAnywhere } from '../tasks/volume-location.ts';
-import { adoptCopy, cancelMove, isComplete, isRestoredInPlace } from './volume-changes.ts';
+import {
+  endangersKept,
+  isLost,
+  isMountedAnywhere,
+  volumeIndexOf,
+} from '../tasks/volume-location.ts';
+import { diskObstacle } from './plan-operation.ts';
+import {
+  adoptCopy,
+  adoptStandby,
+  cancelMove,
+  isComplete,
+  isRestoredInPlace,
+} from './volume-changes.ts';
 import { companions, isUnprepared, usersOf, waitingFor } from './volume-users.ts';
 
 export const nameOf = ({ spec, id }: Volume): string => spec?.name ?? id;
@@ -38,6 +53,15 @@ function requireLocated(volume: Volume): void {
     throw refused(
       `the data of volume ${nameOf(volume)} has not been located since the cluster was restored: see 'tsctl volume inspect --pretty ${nameOf(volume)}'`,
     );
+}
+
+/** FAILED_PRECONDITION during a move or an operation. */
+export function requireIdle(volume: Volume): void {
+  const { move, operation } = volume;
+  const state =
+    operation === undefined ? move && 'is being moved' : operationStates[operation.kind];
+  if (state !== undefined)
+    throw refused(`volume ${nameOf(volume)} ${state}: try again when that is done`);
 }
 
 /** The ready node with the data. */
@@ -96,11 +120,20 @@ export function startMove(
       `service ${unfit.serviceName} cannot run on ${hostOf(node)}, so volume ${nameOf(volume)} would move back:` +
         " check the service's constraints and the node's taints",
     );
-  for (const one of movedTogether(tx, volume, tasks)) {
+  const moved = movedTogether(tx, volume, tasks);
+  const index = volumeIndexOf(tx.list('volume'));
+  for (const one of moved) index.set(nameOf(one), undefined);
+  const lack = index.lackOfSpace(node, moved.map(nameOf), new Map());
+  if (lack !== undefined)
+    throw refused(
+      `${lack.replace('node(s)', `node ${hostOf(node)}`)}: see 'tsctl node inspect ${hostOf(node)}'`,
+    );
+  for (const one of moved) {
     if (one.move !== undefined)
       throw refused(
         `volume ${nameOf(one)} is being moved: wait, or run 'tsctl volume move --cancel ${nameOf(one)}'`,
       );
+    requireIdle(one);
     sourceOf(tx, one);
     requireKeptSafe(one, node);
     const isUsed = usersOf(tx, one).length > 0;
@@ -150,6 +183,7 @@ function requireReplaceable(tx: ReadTransaction, volume: Volume): void {
     throw refused(`volume ${name} is being moved: try again when that is done`);
   const node = tx.get('node', volume.nodeId);
   if (node?.status?.state !== NodeState.READY) return;
+  if (volume.operation !== undefined) requireIdle(volume);
   const user = usersOf(tx, volume).find((task) => !isUnprepared(task) || !isMissing(volume, node));
   if (user !== undefined)
     throw refused(
@@ -157,11 +191,42 @@ function requireReplaceable(tx: ReadTransaction, volume: Volume): void {
     );
 }
 
+/** A move gets to the same node without losing writes. */
+function requireLost(tx: ReadTransaction, volume: Volume, standby: Node): void {
+  const node = tx.get('node', volume.nodeId);
+  const isReady = node?.status?.state === NodeState.READY;
+  if (
+    isReady &&
+    volume.search === undefined &&
+    !isMissing(volume, node) &&
+    usersOf(tx, volume).length > 0
+  )
+    throw refused(
+      `volume ${nameOf(volume)} is in use on ${hostOf(node)}, and its standby copy lacks the last writes: run 'tsctl volume move ${nameOf(volume)} ${hostOf(standby)}' instead`,
+    );
+}
+
 export function adopt(tx: WriteTransaction, ref: string, nodeRef: string, nowMs: Ms): string {
   const volume = findVolume(tx, ref);
-  const node = findNode(tx, nodeRef);
   const name = nameOf(volume);
+  const nodes = [...tx.list('node')];
+  const standbyId = volume.standby?.nodeId ?? '';
+  if (nodeRef === '' && standbyId === '')
+    throw refused(
+      `volume ${name} has no standby copy: name the node whose copy to use, see 'tsctl volume inspect --pretty ${name}'`,
+    );
+  const node = findNode(tx, nodeRef || standbyId);
   requireUsableNode(node);
+  // It is newer than what a move has left there, unless tasks have used that since.
+  const standbyEpoch = standbyCopy(volume, node)?.epoch ?? 0;
+  if (standbyEpoch > 0 && standbyEpoch >= (heldCopy(volume, node)?.epoch ?? 0)) {
+    requireLost(tx, volume, node);
+    requireReplaceable(tx, volume);
+    tx.update('volume', adoptStandby(volume, node, nodes, nowMs));
+    return volume.id;
+  }
+  if (nodeRef === '')
+    throw refused(`node ${hostOf(node)} no longer has the standby copy of volume ${name}`);
   // An older agent reports no copies, so the record is all there is.
   const isConfirmed = node.id === volume.nodeId && volume.search !== undefined;
   const held = heldCopy(volume, node);
@@ -173,7 +238,7 @@ export function adopt(tx: WriteTransaction, ref: string, nodeRef: string, nowMs:
   if (isRestoredInPlace(volume, node))
     throw refused(`volume ${name} already uses the copy on ${hostOf(node)}`);
   if (!isConfirmed) requireReplaceable(tx, volume);
-  tx.update('volume', adoptCopy(volume, node.id, [...tx.list('node')], nowMs));
+  tx.update('volume', adoptCopy(volume, node.id, nodes, nowMs));
   return volume.id;
 }
 
@@ -190,7 +255,12 @@ export function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: stri
       status?.state === NodeState.READY && spec?.availability === Availability.ACTIVE,
   );
   const waiting = waitingFor(tx, volume);
-  const node = open.find((one) => waiting.every((task) => acceptsTask(one, task))) ?? open[0];
+  const disk = diskOf(volume.spec?.storage);
+  const roomy = open.filter(
+    (one) => disk === undefined || !diskObstacle(one, disk, disk.sizeBytes),
+  );
+  const node =
+    roomy.find((one) => waiting.every((task) => acceptsTask(one, task))) ?? roomy[0] ?? open[0];
   if (node !== undefined) return node;
   throw new ClusterError('UNAVAILABLE', "no node is ready: see 'tsctl node ls'", {
     details: nodeNotReady,

@@ -13,6 +13,12 @@
  * | `find-data.ts` | finds the newest copy after a cluster restore, or on a host that has joined again |
  * | `volume-changes.ts` | how a volume's record changes when its data moves or is replaced |
  * | `volume-mover.ts` | runs these steps |
+ * | `plan-operation.ts`, `run-operation.ts` | the steps that grow, convert, restore or clone a volume, or use its standby copy |
+ * | `snapshot-requests.ts` | the transactions of requests for snapshots and clones |
+ * | `volume-groups.ts` | finds the volumes whose snapshots are taken at one moment |
+ * | `snapshot-schedule.ts` | takes snapshots on their schedule |
+ * | `plan-standby.ts`, `standby-loop.ts` | decide about standby copies, and update them |
+ * | `volume-jobs.ts`, `node-requests.ts` | the loop under the last two, and their requests to nodes |
  * | `volume-backups.ts` | archives volumes on their schedule |
  * | `backup-places.ts` | tells whose an archive is, and whether it would survive the volume's node |
  * | `object-store.ts` | finds S3-compatible stores and their credentials |
@@ -25,3 +31,5 @@ export { isRestoredInPlace, restoredVolume } from './volume-changes.ts';
 export { NodeTransfers } from './transfers.ts';
 export { VolumeBackups } from './volume-backups.ts';
 export { VolumeMover } from './volume-mover.ts';
+export { snapshotSchedule } from './snapshot-schedule.ts';
+export { StandbyLoop } from './standby-loop.ts';

@@ -17,13 +17,21 @@ import {
   isMissing,
   isPresent,
 } from '#proto';
-import type { FailedMove, Node, Volume, VolumeCopy } from '#proto';
+import type { FailedMove, Node, Volume, VolumeCopy, VolumeOperation } from '#proto';
 import { findSuccessor, searchData } from './find-data.ts';
 import type { FoundCopy } from './find-data.ts';
+import {
+  beginDiskChange,
+  diskDueMs,
+  endOperation,
+  isWithdrawn,
+  withReportedDisk,
+} from './plan-operation.ts';
 import { endangersKept, isLeaving, isMountedAnywhere } from '../tasks/volume-location.ts';
 import {
   abandonMove,
   adoptCopy,
+  adoptStandby,
   failMove,
   giveUpData,
   releaseData,
@@ -58,6 +66,10 @@ export interface VolumeFacts {
   readonly isNeededElsewhere: boolean;
   /** Since when a task has waited that accepts an empty volume if the data is lost; Infinity = none does. */
   readonly emptyAcceptedAtMs: Ms;
+  /** The node whose standby copy a waiting task accepts, and that has one of all its lost volumes. */
+  readonly acceptedStandby: Node | undefined;
+  /** Tasks of the stack that its operation waits for have not stopped yet. */
+  readonly isStackRunning: boolean;
   /** Its own failed moves, and those of the other volumes of its tasks, which move together. */
   readonly failedMoves: readonly FailedMove[];
   /** The node of those other volumes, if it has to follow them. */
@@ -73,6 +85,7 @@ export type VolumeStep =
   | { readonly kind: 'write'; readonly volume: Volume }
   | { readonly kind: 'delete' }
   | { readonly kind: 'copy'; readonly phase: VolumeMovePhase }
+  | { readonly kind: 'operate'; readonly operation: VolumeOperation }
   | { readonly kind: 'remove'; readonly copy: VolumeCopy };
 
 const none: VolumeStep = { kind: 'none' };
@@ -96,6 +109,7 @@ export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
   const source = facts.node(volume.nodeId);
   if (source === undefined || isGone(source)) return planLost(volume, source, facts);
   if (!isReady(source)) return none;
+  if (volume.operation !== undefined) return planOperation(volume, volume.operation, facts);
   if (volume.isFresh && (isPresent(volume, source) || facts.wasOpened()))
     return write({ ...volume, isFresh: false });
   // No other copy is deleted either: it may be the last one.
@@ -103,8 +117,18 @@ export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
     return planMissing(volume, source, facts);
   const moving = planMove(volume, source, facts);
   if (moving.kind !== 'none' || isMissing(volume, source)) return moving;
+  const reported = withReportedDisk(volume, source);
+  if (volume.move === undefined && reported !== volume) return write(reported);
+  if (volume.move === undefined && facts.nowMs >= diskDueMs(volume))
+    return write(beginDiskChange(volume, source, facts.nowMs, facts.userCount > 0));
   const unused = volume.oldCopies.find((copy) => isDue(copy, facts));
   return unused === undefined ? none : removeLeftover(volume, unused, facts);
+}
+
+function planOperation(volume: Volume, operation: VolumeOperation, facts: VolumeFacts): VolumeStep {
+  if (isWithdrawn(volume)) return write(endOperation(volume));
+  const isWaiting = operation.isStopping && (facts.userCount > 0 || facts.isStackRunning);
+  return isWaiting ? none : { kind: 'operate', operation };
 }
 
 function isDue({ nodeId, isKept, expiresAtMs }: VolumeCopy, facts: VolumeFacts): boolean {
@@ -141,19 +165,24 @@ function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): Volume
   return (isCertain && wasUnused) || isOver ? write(giveUpData(volume, nodes, facts.nowMs)) : none;
 }
 
-/** The volume waits for its node, unless a service prefers to start empty. */
+/** The volume waits for its node, unless a service prefers the standby copy, or to start empty. */
 function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts): VolumeStep {
   const { nodes } = facts;
   const successor = findSuccessor(volume, source, nodes);
   if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes, facts.nowMs));
   const emptyAtMs = source === undefined ? 0 : (source.status?.changedAtMs ?? 0) + lossDelayMs;
-  if (facts.emptyAcceptedAtMs === Infinity || facts.nowMs < emptyAtMs) return none;
+  if (facts.nowMs < emptyAtMs) return none;
+  if (facts.acceptedStandby !== undefined)
+    return write(adoptStandby(volume, facts.acceptedStandby, nodes, facts.nowMs));
+  if (facts.emptyAcceptedAtMs === Infinity) return none;
   return write(giveUpData(volume, nodes, facts.nowMs));
 }
 
 /** The node lacks the data. Its report may lag behind a change of the volume, and a disk may be mounted late. */
 function planMissing(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep {
   const changedAtMs = Math.max(volume.meta?.updatedAtMs ?? 0, source.status?.changedAtMs ?? 0);
+  if (facts.acceptedStandby !== undefined && facts.nowMs >= changedAtMs + lossDelayMs)
+    return write(adoptStandby(volume, facts.acceptedStandby, facts.nodes, facts.nowMs));
   const emptyAtMs = Math.max(facts.emptyAcceptedAtMs, changedAtMs) + lossDelayMs;
   return facts.nowMs < emptyAtMs ? none : write(giveUpData(volume, facts.nodes, facts.nowMs));
 }
@@ -212,11 +241,16 @@ function chooseTarget(volume: Volume, facts: VolumeFacts): string | undefined {
       if (userCount === 0) return nowMs < atMs + targetPauseMs;
       return stopCount >= stopsMax || nowMs < atMs + targetPauseMs * (1 + stopCount ** 2);
     });
-  return facts.targets().find((id) => {
-    const node = facts.node(id);
-    if (node === undefined || !isReady(node) || !isTaking(node, facts)) return false;
-    return !isPaused(id) && !endangersKept(volume, node);
-  });
+  // A move to the standby copy has next to nothing to send.
+  const isStandby = (id: string): number => Number(id === volume.standby?.nodeId);
+  return facts
+    .targets()
+    .toSorted((a, b) => isStandby(b) - isStandby(a))
+    .find((id) => {
+      const node = facts.node(id);
+      if (node === undefined || !isReady(node) || !isTaking(node, facts)) return false;
+      return !isPaused(id) && !endangersKept(volume, node);
+    });
 }
 
 function begin(volume: Volume, facts: VolumeFacts): VolumeStep {

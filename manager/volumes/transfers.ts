@@ -10,7 +10,7 @@ import {
   WorkStoreBackup,
   WorkUploadVolume,
 } from '#proto';
-import type { ObjectStore, RegistryAuth, Volume, WorkRemoveVolume } from '#proto';
+import type { ObjectStore, RegistryAuth, Volume, VolumeDisk, WorkRemoveVolume } from '#proto';
 import type {
   AgentAnswer,
   AgentExchange,
@@ -18,6 +18,7 @@ import type {
   AgentRequestRouter,
 } from '../agent-requests/index.ts';
 import { connectNodes } from '../streams/open-stream.ts';
+import type { SizedAction, SizedRequests } from './node-requests.ts';
 import type { BackupTransfers } from './volume-backups.ts';
 
 export interface VolumeTransfer {
@@ -28,10 +29,26 @@ export interface VolumeTransfer {
   readonly sinceEpoch: number;
   readonly toNodeId: string;
   readonly mode: VolumeSendMode;
+  /** As in `WorkReceiveVolume`. */
+  readonly disk?: VolumeDisk | undefined;
+  readonly lineage?: number;
+  /** As in `WorkSendVolume`. */
+  readonly snapshot?: string;
+  /** The copy is that of another volume, with this epoch. */
+  readonly into?: { readonly volumeId: string; readonly epoch: number };
+}
+
+/** The requests to the two nodes. The sender's lacks its `base`. */
+export function requestsOf(transfer: VolumeTransfer): readonly [WorkSendVolume, WorkReceiveVolume] {
+  const { volumeId, epoch, sinceEpoch, mode, disk, lineage = 0, snapshot = '', into } = transfer;
+  return [
+    WorkSendVolume.create({ volumeId, epoch, sinceEpoch, mode, snapshot }),
+    WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode, disk, lineage, ...into }),
+  ];
 }
 
 /** Every operation can be retried after any error. */
-export interface VolumeTransfers {
+export interface VolumeTransfers extends SizedRequests {
   /** The number of bytes, once they are durable. */
   copy(transfer: VolumeTransfer, signal: AbortSignal): Promise<number>;
   remove(nodeId: string, request: WorkRemoveVolume, signal: AbortSignal): Promise<void>;
@@ -68,27 +85,51 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
   }
 
   async copy(transfer: VolumeTransfer, signal: AbortSignal): Promise<number> {
-    const { volumeId, fromNodeId, epoch, sinceEpoch, toNodeId, mode } = transfer;
-    const receiveVolume = WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode });
+    const { fromNodeId, toNodeId } = transfer;
+    const [sendVolume, receiveVolume] = requestsOf(transfer);
     const relay = this.#relay;
     const areStreaming =
       this.#work.servesStreams(fromNodeId, 'volume-send') &&
       this.#work.servesStreams(toNodeId, 'volume-receive');
-    if (relay !== undefined && areStreaming)
-      return this.#connect(transfer, receiveVolume, relay, signal);
-    return this.receive(toNodeId, receiveVolume, signal, (base) => {
-      const sendVolume = WorkSendVolume.create({ volumeId, epoch, sinceEpoch, mode, base });
-      return this.send(fromNodeId, sendVolume, signal);
-    });
+    if (relay !== undefined && areStreaming) return this.#connect(transfer, relay, signal);
+    return this.receive(toNodeId, receiveVolume, signal, (base) =>
+      this.send(fromNodeId, { ...sendVolume, base }, signal),
+    );
+  }
+
+  async sized(
+    nodeId: string,
+    action: SizedAction,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const exchange = this.#request(
+      nodeId,
+      { kind: 'sizedVolume', sizedVolume: { action } },
+      signal,
+    );
+    const read = async (): Promise<readonly string[]> => {
+      let ids: readonly string[] | undefined;
+      for await (const answer of exchange.answers)
+        if (answer.kind === 'snapshotIds') ids = answer.snapshotIds.ids;
+      signal.throwIfAborted();
+      if (ids !== undefined) return ids;
+      throw new ClusterError('UNAVAILABLE', `node ${nodeId} did not answer`);
+    };
+    // A conversion copies all files, and the node ends it if it makes no progress.
+    if (action.kind === 'convert') return read();
+    return withDeadline(this.#clock, removeDeadlineMs, 'changing the volume', read()).finally(() =>
+      exchange.cancel(),
+    );
   }
 
   /** The nodes exchange the data on a stream of their own. */
   async #connect(
-    { volumeId, fromNodeId, toNodeId, epoch, sinceEpoch, mode }: VolumeTransfer,
-    receive: WorkReceiveVolume,
+    transfer: VolumeTransfer,
     { address, random }: StreamRelay,
     signal: AbortSignal,
   ): Promise<number> {
+    const { fromNodeId, toNodeId } = transfer;
+    const [send, receive] = requestsOf(transfer);
     const streamId = newId(random);
     const receiveVolume = { ...receive, streamId };
     const exchange = this.#request(toNodeId, { kind: 'receiveVolume', receiveVolume }, signal);
@@ -101,9 +142,7 @@ export class NodeTransfers implements VolumeTransfers, BackupTransfers {
         if (isConnected) continue;
         isConnected = true;
         const { base } = answer.volumeReady;
-        const request = WorkSendVolume.encode(
-          WorkSendVolume.create({ volumeId, epoch, sinceEpoch, mode, base }),
-        );
+        const request = WorkSendVolume.encode({ ...send, base });
         const from = { nodeId: fromNodeId, kind: 'volume-send', request };
         const to = { nodeId: toNodeId, kind: 'volume-receive', request: Buffer.from(streamId) };
         await connectNodes(this.#work, [from, to], address(), streamId);

@@ -5,8 +5,10 @@
  * epoch, which no later copy on that node has, so a late or repeated deletion does no harm.
  */
 import type { Ms } from '#lib';
-import { CopyPhase, FailedMove, VolumeCopy, VolumeMovePhase, heldCopy, isMissing } from '#proto';
-import type { HeldCopy, Node, Volume, VolumeMove } from '#proto';
+import { CopyPhase, FailedMove, NodeState, VolumeCopy, VolumeMovePhase } from '#proto';
+import { VolumeOperation, VolumeOperationKind } from '#proto';
+import { diskOf, hasSnapshots, heldCopy, isMissing, standbyCopy } from '#proto';
+import type { HeldCopy, Node, Volume, VolumeMove, VolumeSpec } from '#proto';
 import { isLeaving } from '../tasks/volume-location.ts';
 
 /** How long the source's copy stays after a move, unless its disk is short. */
@@ -40,7 +42,24 @@ function withData(volume: Volume, nodeId: string, epoch: number): Volume {
   // What a leftover's node had is set aside there, or is the data now.
   const oldCopies = volume.oldCopies.filter((copy) => copy.isKept || copy.nodeId !== nodeId);
   const settled = { move: undefined, search: undefined, failedMoves: [], isFresh: false };
-  return { ...volume, ...settled, nodeId, epoch, sinceEpoch: epoch, oldCopies };
+  const { operation } = volume;
+  const error = "the volume's data was replaced in the meantime";
+  const failedOperation = operation && { ...operation, error, failedAtMs: operation.startedAtMs };
+  const ended = { operation: undefined, failedOperation };
+  // The snapshots that it builds on have moved along, unless they were on that node.
+  const standby = volume.standby?.nodeId === nodeId ? undefined : volume.standby;
+  return { ...volume, ...settled, ...ended, standby, nodeId, epoch, sinceEpoch: epoch, oldCopies };
+}
+
+/** The spec with a disk that the volume can have: a disk never shrinks, and keeps its file system. */
+export function withPresentDisk({ disk, spec: present }: Volume, spec: VolumeSpec): VolumeSpec {
+  const storage = spec.storage ?? present?.storage;
+  if (disk === undefined || storage === undefined) return spec;
+  if (diskOf(storage).filesystem !== disk.filesystem) return { ...spec, storage: present?.storage };
+  return {
+    ...spec,
+    storage: { ...storage, sizeBytes: Math.max(storage.sizeBytes, disk.sizeBytes) },
+  };
 }
 
 /** The volume's data is given up, so every copy that may be complete is kept: one of them may be the last. So are its backups. */
@@ -51,12 +70,14 @@ function keepCopies(volume: Volume, nowMs: Ms): Volume {
   );
   const target = { nodeId: move?.nodeId ?? '', epoch: epoch + 1, isKept: isLeaving(volume) };
   const kept = withCopies(sources, { nodeId, epoch, isKept: true }, target);
-  return { ...volume, oldCopies: kept, replacedAtMs: nowMs };
+  return { ...volume, oldCopies: kept, replacedAtMs: nowMs, standby: undefined };
 }
 
 /** An epoch above that of every copy. */
 function unusedEpoch(volume: Volume, nodes: readonly Node[]): number {
-  const held = nodes.map((node) => heldCopy(volume, node)?.epoch ?? 0);
+  const held = nodes.map((node) =>
+    Math.max(heldCopy(volume, node)?.epoch ?? 0, standbyCopy(volume, node)?.epoch ?? 0),
+  );
   const highest = Math.max(volume.epoch, ...held);
   if (volume.search === undefined) return highest + 2;
   // The same backup may have been restored before. Its age keeps this epoch above those that were used then.
@@ -67,12 +88,16 @@ function unusedEpoch(volume: Volume, nodes: readonly Node[]): number {
 
 /** The node creates an empty folder for the volume's next task. Without a node, that task chooses one. */
 export function startEmpty(volume: Volume, nodeId: string): Volume {
-  return { ...withData(volume, nodeId, volume.epoch + 1), isFresh: nodeId !== '' };
+  const disk = nodeId === '' ? undefined : diskOf(volume.spec?.storage);
+  return { ...withData(volume, nodeId, volume.epoch + 1), isFresh: nodeId !== '', disk };
 }
 
 /** The data is lost, and the next task gets an empty volume. */
 export function giveUpData(volume: Volume, nodes: readonly Node[], nowMs: Ms): Volume {
-  return withData(keepCopies(volume, nowMs), '', unusedEpoch(volume, nodes));
+  return {
+    ...withData(keepCopies(volume, nowMs), '', unusedEpoch(volume, nodes)),
+    disk: undefined,
+  };
 }
 
 /** Whether an archive that is restored on the node replaces the data in use, which is what the user asks for. */
@@ -87,8 +112,40 @@ export function restoredVolume(
   nodes: readonly Node[],
   nowMs: Ms,
 ): Volume {
-  const before = isRestoredInPlace(volume, node) ? volume : keepCopies(volume, nowMs);
-  return withData(before, node.id, unusedEpoch(volume, nodes));
+  const isInPlace = isRestoredInPlace(volume, node);
+  const before = isInPlace ? volume : keepCopies(volume, nowMs);
+  // On btrfs the files are replaced within the disk. Otherwise a new one is made.
+  const isSameDisk = isInPlace && !volume.isFresh && hasSnapshots(volume);
+  const disk = isSameDisk ? volume.disk : (diskOf(volume.spec?.storage) ?? volume.disk);
+  return { ...withData(before, node.id, unusedEpoch(volume, nodes)), disk };
+}
+
+/** The node's standby copy becomes the volume's data, which lacks the last writes. All other copies are kept. */
+export function adoptStandby(
+  volume: Volume,
+  node: Node,
+  nodes: readonly Node[],
+  nowMs: Ms,
+): Volume {
+  const { standby, nodeId: fromNodeId } = volume;
+  const recorded = standby?.nodeId === node.id ? standby : undefined;
+  const { status } = nodes.find(({ id }) => id === fromNodeId) ?? {};
+  const lostAtMs = status?.state === NodeState.DOWN ? Math.min(status.changedAtMs, nowMs) : nowMs;
+  const standbyAtMs = recorded?.atMs ?? 0;
+  const lostMs = standbyAtMs === 0 ? 0 : Math.max(0, lostAtMs - standbyAtMs);
+  const operation = VolumeOperation.create({
+    id: `${nowMs}`,
+    kind: VolumeOperationKind.USE_STANDBY,
+    startedAtMs: nowMs,
+    isStopping: true,
+    snapshot: recorded?.snapshot ?? '',
+  });
+  return {
+    ...withData(keepCopies(volume, nowMs), node.id, unusedEpoch(volume, nodes)),
+    disk: standbyCopy(volume, node)?.disk,
+    operation,
+    failover: { atMs: nowMs, fromNodeId, standbyAtMs, lostMs },
+  };
 }
 
 /** The copy that the node reports becomes the volume's data. All others that may be complete are kept. */
@@ -114,7 +171,12 @@ export function adoptCopy(
   );
   const oldCopies = withCopies(known, ...unknown);
   const next = withData({ ...before, oldCopies }, nodeId, unusedEpoch(volume, nodes));
-  return { ...next, sinceEpoch: isSameData ? volume.sinceEpoch : epoch };
+  const held = heldCopy(
+    volume,
+    nodes.find(({ id }) => id === nodeId),
+  );
+  const disk = held === undefined ? volume.disk : held.disk;
+  return { ...next, disk, sinceEpoch: isSameData ? volume.sinceEpoch : epoch };
 }
 
 /** The volume after its data was copied; undefined if the move has changed in the meantime. */
@@ -184,10 +246,12 @@ export function releaseData(volume: Volume, nodes: readonly Node[]): Volume {
   const ids = [
     nodeId,
     move?.nodeId ?? '',
+    volume.standby?.targetId ?? '',
     ...volume.oldCopies.map((copy) => copy.nodeId),
     ...reported,
   ];
   const epoch = unusedEpoch(volume, nodes);
   const oldCopies = withCopies([], ...[...new Set(ids)].map((id) => ({ nodeId: id, epoch })));
-  return { ...volume, nodeId: '', move: undefined, search: undefined, oldCopies };
+  const ended = { move: undefined, search: undefined, operation: undefined, standby: undefined };
+  return { ...volume, ...ended, nodeId: '', oldCopies };
 }

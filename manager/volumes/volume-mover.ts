@@ -1,5 +1,5 @@
 /**
- * Moves volumes to the nodes where their tasks can run, and deletes unused copies. The state of every move is in the store:
+ * Moves volumes to the nodes where their tasks can run, runs their operations, and deletes unused copies. The state of every move is in the store:
  * a new leader continues it, and every step can be repeated.
  */
 import { Pacer, hasCode, messageOf, sleep, withDeadline } from '#lib';
@@ -10,30 +10,37 @@ import {
   VolumeSendMode,
   WorkRemoveVolume,
   clusterMountsOf,
+  hasSnapshots,
   needsAnotherPass,
+  snapshotId,
 } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
-import type { Task, Volume, VolumeCopy } from '#proto';
+import type { Task, Volume, VolumeCopy, VolumeOperation } from '#proto';
 import { rank } from '#scheduler';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
 import { isRelevantNodeChange } from '../loops/node-table.ts';
 import { ClusterSnapshot } from '../objects/cluster-snapshot.ts';
 import type { Commit, ReadTransaction, StoreEvent, Subscription } from '../store/types.ts';
-import { acceptsEmptyVolume } from '../tasks/service-config.ts';
+import { acceptsEmptyVolume, acceptsStandby } from '../tasks/service-config.ts';
 import { changedAtMs, isWaitingForNode, stateOf } from '../tasks/task-state.ts';
 import { nextUserOf } from './claims.ts';
 import { lastUsedCopies } from './find-data.ts';
+import { lineageOf } from './node-requests.ts';
+import { afterFailedStep, afterStep, diskDueMs, isSameOperationStep } from './plan-operation.ts';
+import { runOperation } from './run-operation.ts';
 import { afterFailure, lossDelayMs, planVolume } from './plan-volume.ts';
 import type { VolumeFacts, VolumeStep } from './plan-volume.ts';
 import type { VolumeTransfers } from './transfers.ts';
 import { afterCopy, expireCopies, isSameStep, withoutCopy } from './volume-changes.ts';
 import {
   companions,
+  hasStoppingTasks,
   imagesOf,
   isUnprepared,
   meetingNode,
   needsOtherNode,
+  standbyFor,
   usersOf,
   wasOpened,
 } from './volume-users.ts';
@@ -45,6 +52,8 @@ const recheckMs: Ms = 5_000;
 const retryMs: Ms = 2_000;
 /** A downtime that is not worth another AHEAD copy. */
 const shortCopyMs: Ms = 3_000;
+/** Another attempt of an operation would fail too. */
+const lastingCodes = ['DISK_FULL', 'DATA_LOSS', 'NOT_FOUND'] as const;
 const pullDeadlineMs: Ms = 600_000;
 
 export interface VolumeMoverOptions extends LoopDependencies {
@@ -58,7 +67,7 @@ interface VolumeTasks {
   readonly users: readonly Task[];
 }
 
-type Job = Extract<VolumeStep, { readonly kind: 'copy' | 'remove' }>;
+type Job = Extract<VolumeStep, { readonly kind: 'copy' | 'operate' | 'remove' }>;
 
 export class VolumeMover implements LeaderLoop {
   readonly #options: VolumeMoverOptions;
@@ -71,6 +80,9 @@ export class VolumeMover implements LeaderLoop {
   readonly #moved: Counter;
   readonly #copied: Counter;
   readonly #failed: Counter;
+  /** An operation waits for all tasks of a stack. */
+  #awaitsStack = false;
+  #snapshotAtMs: Ms = 0;
   #watch: Subscription | undefined;
 
   constructor(options: VolumeMoverOptions) {
@@ -135,7 +147,7 @@ export class VolumeMover implements LeaderLoop {
     if (event.kind === 'remove') this.#waiting.delete(event.object.id);
     else this.#note(event.object);
     const isChanged = event.kind !== 'update' || stateOf(event.old) !== stateOf(event.object);
-    const isUser = event.object.volumes.length > 0 && isChanged;
+    const isUser = (event.object.volumes.length > 0 || this.#awaitsStack) && isChanged;
     return isUser || wasWaiting !== this.#waiting.has(event.object.id);
   }
 
@@ -146,7 +158,9 @@ export class VolumeMover implements LeaderLoop {
     const byName = this.#waitingByVolume(image);
     const nodes = image.count('volume') === 0 ? [] : [...image.list('node')];
     const lastUsed = lastUsedCopies(nodes);
+    this.#awaitsStack = false;
     for (const volume of image.list('volume')) {
+      this.#awaitsStack ||= Boolean(volume.operation?.stack);
       const waiting = byName.get((volume.spec?.name ?? '').toLowerCase()) ?? [];
       const tasks = { waiting, users: usersOf(image, volume) };
       this.#loop.triggerAt(recheckAtMs(image, volume, tasks, clock.now()));
@@ -186,9 +200,11 @@ export class VolumeMover implements LeaderLoop {
     const node = image.get('node', volume.nodeId);
     const [task] = [...waiting, ...users];
     const others = task === undefined ? [] : companions(image, task, volume);
-    const accepting = [...waiting, ...(users.every(isUnprepared) ? users : [])].filter((one) =>
-      acceptsEmptyVolume(image.get('service', one.serviceId)),
-    );
+    const starting = [...waiting, ...(users.every(isUnprepared) ? users : [])];
+    const serviceOf = ({ serviceId }: Task) => image.get('service', serviceId);
+    const accepting = starting.filter((one) => acceptsEmptyVolume(serviceOf(one)));
+    const forStandby = starting.find((one) => acceptsStandby(serviceOf(one)));
+    const stack = volume.operation?.stack ?? '';
     const facts = {
       nowMs: clock.now(),
       node: (id: string) => image.get('node', id),
@@ -196,6 +212,8 @@ export class VolumeMover implements LeaderLoop {
       userCount: users.length,
       isNeededElsewhere: waiting.some((one) => needsOtherNode(image, one, volume, node)),
       emptyAcceptedAtMs: Math.min(...accepting.map(changedAtMs)),
+      acceptedStandby: forStandby && standbyFor(image, forStandby, volume),
+      isStackRunning: stack !== '' && hasStoppingTasks(image, stack),
       failedMoves: [volume, ...others].flatMap(({ failedMoves }) => failedMoves),
       meetingNodeId: task && meetingNode(image, task, volume),
       wasOpened: () => wasOpened(image, volume),
@@ -240,6 +258,7 @@ export class VolumeMover implements LeaderLoop {
     if (running !== undefined && running.key !== key) running.abort.abort();
     if (step.kind === 'write') {
       await store.batch([step.volume], (tx, next) => tx.update('volume', next));
+      if (step.volume.failover !== volume.failover) this.#noteFailover(step.volume);
       this.#noteGivenUp(volume, step.volume);
     } else if (step.kind === 'delete')
       await store.batch([volume.id], (tx, id) => tx.remove('volume', id));
@@ -254,11 +273,15 @@ export class VolumeMover implements LeaderLoop {
     const name = volume.spec?.name ?? volume.id;
     try {
       if (job.kind === 'remove') await this.#remove(volume, job.copy, abort.signal);
+      else if (job.kind === 'operate') await this.#operate(volume, job.operation, abort.signal);
       else await this.#copy(volume, abort.signal);
     } catch (error) {
       if (!abort.signal.aborted) {
         log.warn(`volume: ${job.kind} failed, retrying`, { volume: name, err: messageOf(error) });
-        if (job.kind === 'copy' || job.copy.nodeId === volume.move?.nodeId)
+        if (
+          job.kind === 'copy' ||
+          (job.kind === 'remove' && job.copy.nodeId === volume.move?.nodeId)
+        )
           await this.#noteError(volume, error);
         await sleep(clock, retryMs, abort.signal).catch(() => undefined);
       }
@@ -270,18 +293,21 @@ export class VolumeMover implements LeaderLoop {
 
   async #copy(volume: Volume, signal: AbortSignal): Promise<void> {
     const { clock, store, transfers, log } = this.#options;
-    const { id: volumeId, nodeId: fromNodeId, epoch, sinceEpoch, move } = volume;
+    const { id: volumeId, nodeId: fromNodeId, epoch, sinceEpoch, move, disk } = volume;
     if (move === undefined) return;
     const isAhead = move.phase === VolumeMovePhase.AHEAD;
     const mode = isAhead ? VolumeSendMode.AHEAD : VolumeSendMode.FINAL;
-    const transfer = { volumeId, fromNodeId, epoch, sinceEpoch, toNodeId: move.nodeId, mode };
+    const { nodeId: toNodeId } = move;
+    const lineage = store.view((tx) => lineageOf(tx, volume));
+    const transfer = { volumeId, fromNodeId, epoch, sinceEpoch, toNodeId, mode, disk, lineage };
     // Pulls images now; otherwise the pull would add to the tasks' downtime.
     const pulled = isAhead ? this.#pullImages(volume, move.nodeId, signal) : undefined;
     let bytes = 0;
     const tookMs: Ms[] = [];
     do {
       const startedAt = clock.monotonic();
-      bytes += await transfers.copy(transfer, signal);
+      const snapshot = hasSnapshots(volume) ? this.#nextSnapshot(toNodeId) : '';
+      bytes += await transfers.copy({ ...transfer, snapshot }, signal);
       tookMs.push(clock.monotonic() - startedAt);
     } while (isAhead && needsAnotherPass(tookMs, shortCopyMs));
     await pulled;
@@ -297,6 +323,45 @@ export class VolumeMover implements LeaderLoop {
     if (!isMoved) return;
     this.#moved.inc();
     log.info('volume moved', { volume: volume.spec?.name, from: fromNodeId, to: move.nodeId });
+  }
+
+  /** Two passes may begin within a millisecond. */
+  #nextSnapshot(nodeId: string): string {
+    this.#snapshotAtMs = Math.max(this.#snapshotAtMs + 1, this.#options.clock.now());
+    return snapshotId(this.#snapshotAtMs, 'copy', nodeId);
+  }
+
+  async #operate(volume: Volume, operation: VolumeOperation, signal: AbortSignal): Promise<void> {
+    const { store, transfers, clock } = this.#options;
+    const record = (change: (present: Volume, step: VolumeOperation) => Volume) =>
+      store.update((tx) => {
+        const present = tx.get('volume', volume.id);
+        const step = present?.epoch === volume.epoch ? present.operation : undefined;
+        if (present === undefined || step === undefined || !isSameOperationStep(operation, step))
+          return;
+        const next = change(present, step);
+        if (next !== present) tx.update('volume', next);
+      });
+    try {
+      await runOperation(transfers, store.readSnapshot(), volume, operation, signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      const isLasting = lastingCodes.some((code) => hasCode(error, code));
+      const attempt = { error: messageOf(error), isLasting, nowMs: clock.now() };
+      await record((present, step) => afterFailedStep(present, step, attempt));
+      if (!isLasting) throw error;
+      return;
+    }
+    await record((present, step) => afterStep(present, step, hasSnapshots(present)));
+  }
+
+  #noteFailover({ spec, nodeId, failover }: Volume): void {
+    const fields = {
+      volume: spec?.name,
+      nodeId,
+      lostSeconds: Math.ceil((failover?.lostMs ?? 0) / 1_000),
+    };
+    this.#options.log.warn('volume continues with its standby copy', fields);
   }
 
   /** Best effort: if pulling fails, the next task pulls the images itself, or reports why it cannot. */
@@ -372,14 +437,26 @@ function recheckAtMs(image: ReadTransaction, volume: Volume, tasks: VolumeTasks,
   const lostAtMs = (node?.status?.changedAtMs ?? 0) + lossDelayMs;
   if (tasks.waiting.length > 0 && lostAtMs > nowMs) return Math.min(lostAtMs, nowMs + recheckMs);
   const isDrained = node?.spec?.availability === Availability.DRAIN;
-  const isActive = isRemoving || isDrained || move !== undefined || failedMoves.length > 0;
+  const isActive =
+    isRemoving ||
+    volume.operation !== undefined ||
+    isDrained ||
+    move !== undefined ||
+    failedMoves.length > 0;
   const isAwaited = tasks.waiting.length > 0 || tasks.users.some(isUnprepared);
   const dueMs = oldCopies.map(({ isKept, expiresAtMs }) => (isKept ? Infinity : expiresAtMs));
-  return Math.max(nowMs + recheckMs, isActive || isAwaited ? 0 : Math.min(...dueMs));
+  return Math.max(
+    nowMs + recheckMs,
+    isActive || isAwaited ? 0 : Math.min(...dueMs, diskDueMs(volume)),
+  );
 }
 
 /** Equal for two steps that do the same work. */
 function keyOf({ epoch, move }: Volume, step: VolumeStep): string {
   if (step.kind === 'copy') return `copy/${epoch}/${move?.nodeId}/${step.phase}`;
+  if (step.kind === 'operate') {
+    const { id, kind, isStopping } = step.operation;
+    return `operate/${epoch}/${id}/${kind}/${isStopping}`;
+  }
   return step.kind === 'remove' ? `remove/${step.copy.nodeId}/${step.copy.epoch}` : step.kind;
 }

@@ -1,11 +1,12 @@
 /** The tasks that use a volume, or wait for it. */
-import { NodeState, TaskState, mountsLocalVolume } from '#proto';
+import { NodeState, TaskState, isMissing, mountsLocalVolume, standbyCopy } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
 import type { ImageToPull } from './transfers.ts';
 import { isOnNode, isWaitingForNode, stateOf } from '../tasks/task-state.ts';
+import { isLost } from '../tasks/volume-location.ts';
 
 /** The tasks on the volume's node that have not stopped, also those from before it was converted from a local volume. */
 export function usersOf(tx: ReadTransaction, { id, nodeId, spec }: Volume): readonly Task[] {
@@ -39,6 +40,32 @@ export function companions(tx: ReadTransaction, task: Task, volume: Volume): rea
     .map((name) => tx.byName('volume', name))
     .filter((other) => other !== undefined)
     .filter(({ id, nodeId }) => id !== volume.id && nodeId !== '');
+}
+
+/** The ready node with a standby copy of the volume, if the task could have all its volumes there. */
+export function standbyFor(tx: ReadTransaction, task: Task, volume: Volume): Node | undefined {
+  const node = tx.get('node', volume.standby?.nodeId ?? '');
+  if (node?.status?.state !== NodeState.READY) return undefined;
+  const isThere = (one: Volume): boolean =>
+    one.nodeId === node.id ||
+    (one.standby?.nodeId === node.id && (standbyCopy(one, node)?.epoch ?? 0) > 0);
+  // Those that its node still has can be moved.
+  const isLostToo = (one: Volume): boolean =>
+    isLost(one, (id) => tx.get('node', id)) || isMissing(one, tx.get('node', one.nodeId));
+  return [volume, ...companions(tx, task, volume).filter(isLostToo)].every(isThere)
+    ? node
+    : undefined;
+}
+
+/** Whether stopped services of the stack still have tasks on nodes that are not down. */
+export function hasStoppingTasks(tx: ReadTransaction, stack: string): boolean {
+  const isLive = (task: Task): boolean =>
+    isOnNode(task) &&
+    (tx.get('node', task.nodeId)?.status?.state ?? NodeState.DOWN) !== NodeState.DOWN;
+  return [...tx.byIndex('service', 'stack', stack)].some(
+    ({ id, isStopped, isRemoving }) =>
+      (isStopped || isRemoving) && [...tx.tasksOfService(id)].some(isLive),
+  );
 }
 
 const failedAtMs = ({ failedMoves }: Volume): number => failedMoves.at(-1)?.atMs ?? 0;

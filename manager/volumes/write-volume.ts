@@ -1,6 +1,6 @@
 /** Creates, updates and removes cluster volumes. */
-import { ClusterError } from '#lib';
-import { Volume } from '#proto';
+import { ClusterError, humanMemory } from '#lib';
+import { Volume, diskOf } from '#proto';
 import type { VolumeSpec } from '#proto';
 import { limits, parseStoreUrl } from '#spec/validation';
 import { policies, policyLabel } from '#spec/namespace';
@@ -8,6 +8,8 @@ import { findNode, findVolume } from '../objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { backupKey, objectStoreOf } from './object-store.ts';
+import { diskObstacle, missingDisk } from './plan-operation.ts';
+import { withPresentDisk } from './volume-changes.ts';
 import {
   isSameName,
   ownersOf,
@@ -62,7 +64,15 @@ export function volumeAfter(tx: ReadTransaction, volume: Volume, spec: VolumeSpe
     );
   // An unchanged schedule is not resolved again: its node may have been removed.
   const isSameBackup = isSame(spec.backup, current?.backup);
-  return { ...volume, spec: isSameBackup ? spec : withBackupNode(tx, spec) };
+  const { disk } = volume;
+  const { filesystem } = diskOf(spec.storage) ?? disk ?? {};
+  if (disk !== undefined && filesystem !== disk.filesystem)
+    throw new ClusterError(
+      'UNIMPLEMENTED',
+      `volume ${spec.name} has ${disk.filesystem}, which cannot be changed: restore a backup of it into a new volume`,
+    );
+  const next = withPresentDisk(volume, isSameBackup ? spec : withBackupNode(tx, spec));
+  return { ...volume, spec: next };
 }
 
 function requireNoOwner(tx: ReadTransaction, volume: Volume): void {
@@ -84,7 +94,21 @@ export function updateVolume(
   const volume = findVolume(tx, ref);
   if (version !== 0 && version !== volume.meta?.version)
     throw new ClusterError('STALE_VERSION', `volume ${ref} has changed: read it again`);
-  tx.update('volume', volumeAfter(tx, volume, spec));
+  const { disk, nodeId } = volume;
+  const isResized =
+    spec.storage !== undefined && spec.storage.sizeBytes !== volume.spec?.storage?.sizeBytes;
+  if (isResized && disk !== undefined && spec.storage.sizeBytes < disk.sizeBytes)
+    throw new ClusterError(
+      'UNIMPLEMENTED',
+      `volume ${spec.name} has ${humanMemory(disk.sizeBytes)}, and cannot shrink: restore a backup of it into a smaller volume`,
+    );
+  const next = volumeAfter(tx, volume, spec);
+  const [wanted, node] = [missingDisk(next), tx.get('node', nodeId)];
+  const neededBytes = (wanted?.sizeBytes ?? 0) - (disk?.sizeBytes ?? 0);
+  const obstacle = isResized && wanted && node && diskObstacle(node, wanted, neededBytes);
+  if (obstacle) throw new ClusterError('FAILED_PRECONDITION', obstacle);
+  // A change of its disk that was given up is tried again.
+  tx.update('volume', { ...next, failedOperation: undefined });
   return volume.id;
 }
 

@@ -127,12 +127,16 @@ export const VolumeSendMode = {
   AHEAD: 0,
   FINAL: 1,
   ARCHIVE: 2,
+  STANDBY: 3,
+  CLONE: 4,
 } as const;
 export type VolumeSendMode = (typeof VolumeSendMode)[keyof typeof VolumeSendMode];
 export const VolumeSendModeNames: Readonly<Record<number, string>> = {
   0: 'AHEAD',
   1: 'FINAL',
   2: 'ARCHIVE',
+  3: 'STANDBY',
+  4: 'CLONE',
 };
 
 
@@ -263,6 +267,7 @@ export const CopyPhase = {
   CLOSED: 2,
   OPEN: 3,
   SET_ASIDE: 4,
+  STANDBY: 5,
 } as const;
 export type CopyPhase = (typeof CopyPhase)[keyof typeof CopyPhase];
 export const CopyPhaseNames: Readonly<Record<number, string>> = {
@@ -271,6 +276,7 @@ export const CopyPhaseNames: Readonly<Record<number, string>> = {
   2: 'CLOSED',
   3: 'OPEN',
   4: 'SET_ASIDE',
+  5: 'STANDBY',
 };
 
 
@@ -336,6 +342,23 @@ export const NetworkDriverNames: Readonly<Record<number, string>> = {
 };
 
 
+export const VolumeOperationKind = {
+  GROW: 0,
+  CONVERT: 1,
+  RESTORE_SNAPSHOT: 2,
+  CLONE: 3,
+  USE_STANDBY: 4,
+} as const;
+export type VolumeOperationKind = (typeof VolumeOperationKind)[keyof typeof VolumeOperationKind];
+export const VolumeOperationKindNames: Readonly<Record<number, string>> = {
+  0: 'GROW',
+  1: 'CONVERT',
+  2: 'RESTORE_SNAPSHOT',
+  3: 'CLONE',
+  4: 'USE_STANDBY',
+};
+
+
 export const VolumeMovePhase = {
   AHEAD: 0,
   FINAL: 1,
@@ -350,11 +373,13 @@ export const VolumeMovePhaseNames: Readonly<Record<number, string>> = {
 export const VolumeLossAction = {
   WAIT: 0,
   EMPTY: 1,
+  STANDBY: 2,
 } as const;
 export type VolumeLossAction = (typeof VolumeLossAction)[keyof typeof VolumeLossAction];
 export const VolumeLossActionNames: Readonly<Record<number, string>> = {
   0: 'WAIT',
   1: 'EMPTY',
+  2: 'STANDBY',
 };
 
 
@@ -16332,6 +16357,7 @@ export interface WorkRequest {
     | { readonly kind: 'storeBackup'; readonly storeBackup: WorkStoreBackup }
     | { readonly kind: 'listBackups'; readonly listBackups: WorkListBackups }
     | { readonly kind: 'readBackup'; readonly readBackup: WorkReadBackup }
+    | { readonly kind: 'sizedVolume'; readonly sizedVolume: WorkSizedVolume }
     | { readonly kind: 'localVolume'; readonly localVolume: WorkLocalVolume }
     | { readonly kind: 'findBlobs'; readonly findBlobs: WorkFindBlobs }
     | { readonly kind: 'uploadVolume'; readonly uploadVolume: WorkUploadVolume }
@@ -16364,6 +16390,7 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'storeBackup', number: 93, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkStoreBackup as MessageCodec<never> },
     { name: 'listBackups', number: 94, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkListBackups as MessageCodec<never> },
     { name: 'readBackup', number: 95, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadBackup as MessageCodec<never> },
+    { name: 'sizedVolume', number: 96, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkSizedVolume as MessageCodec<never> },
     { name: 'localVolume', number: 99, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkLocalVolume as MessageCodec<never> },
     { name: 'findBlobs', number: 120, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkFindBlobs as MessageCodec<never> },
     { name: 'uploadVolume', number: 160, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkUploadVolume as MessageCodec<never> },
@@ -16432,6 +16459,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'readBackup':
         WorkReadBackup.write(m.kind.readBackup, w.uint32(762).fork()).ldelim();
+        break;
+      case 'sizedVolume':
+        WorkSizedVolume.write(m.kind.sizedVolume, w.uint32(770).fork()).ldelim();
         break;
       case 'localVolume':
         WorkLocalVolume.write(m.kind.localVolume, w.uint32(794).fork()).ldelim();
@@ -16526,6 +16556,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 95:
           m.kind = { kind: 'readBackup', readBackup: WorkReadBackup.read(r, r.uint32() + r.pos) };
+          break;
+        case 96:
+          m.kind = { kind: 'sizedVolume', sizedVolume: WorkSizedVolume.read(r, r.uint32() + r.pos) };
           break;
         case 99:
           m.kind = { kind: 'localVolume', localVolume: WorkLocalVolume.read(r, r.uint32() + r.pos) };
@@ -17456,6 +17489,7 @@ export interface WorkSendVolume {
   readonly mode: VolumeSendMode;
   readonly base: string;
   readonly sinceEpoch: number;
+  readonly snapshot: string;
 }
 export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
   typeName: 'tessera.v1.WorkSendVolume',
@@ -17465,9 +17499,10 @@ export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
     { name: 'mode', number: 3, type: 'object', shape: 'one', names: VolumeSendModeNames },
     { name: 'base', number: 4, type: 'string', shape: 'one' },
     { name: 'sinceEpoch', number: 20, type: 'uint32', shape: 'one' },
+    { name: 'snapshot', number: 30, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, mode: 0, base: '', sinceEpoch: 0, ...init };
+    return { volumeId: '', epoch: 0, mode: 0, base: '', sinceEpoch: 0, snapshot: '', ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
@@ -17475,6 +17510,7 @@ export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
     if (m.mode !== 0) w.uint32(24).int32(m.mode);
     if (m.base !== '') w.uint32(34).string(m.base);
     if (m.sinceEpoch !== 0) w.uint32(160).uint32(m.sinceEpoch);
+    if (m.snapshot !== '') w.uint32(242).string(m.snapshot);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -17502,6 +17538,9 @@ export const WorkSendVolume: MessageCodec<WorkSendVolume> = {
         case 20:
           m.sinceEpoch = r.uint32();
           break;
+        case 30:
+          m.snapshot = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -17520,6 +17559,8 @@ export interface WorkReceiveVolume {
   readonly mode: VolumeSendMode;
   readonly streamId: string;
   readonly keepsData: boolean;
+  readonly disk?: VolumeDisk | undefined;
+  readonly lineage: number;
   readonly store?: ObjectStore | undefined;
 }
 export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
@@ -17530,10 +17571,12 @@ export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
     { name: 'mode', number: 3, type: 'object', shape: 'one', names: VolumeSendModeNames },
     { name: 'streamId', number: 4, type: 'string', shape: 'one' },
     { name: 'keepsData', number: 20, type: 'bool', shape: 'one' },
+    { name: 'disk', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
+    { name: 'lineage', number: 31, type: 'uint64', shape: 'one' },
     { name: 'store', number: 160, type: 'object', shape: 'one', message: (): MessageCodec<never> => ObjectStore as MessageCodec<never> },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, mode: 0, streamId: '', keepsData: false, ...init };
+    return { volumeId: '', epoch: 0, mode: 0, streamId: '', keepsData: false, lineage: 0, ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
@@ -17541,6 +17584,8 @@ export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
     if (m.mode !== 0) w.uint32(24).int32(m.mode);
     if (m.streamId !== '') w.uint32(34).string(m.streamId);
     if (m.keepsData !== false) w.uint32(160).bool(m.keepsData);
+    if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(242).fork()).ldelim();
+    if (m.lineage !== 0) w.uint32(248).uint64(safe(m.lineage, 'lineage'));
     if (m.store !== undefined) ObjectStore.write(m.store, w.uint32(1282).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -17568,6 +17613,12 @@ export const WorkReceiveVolume: MessageCodec<WorkReceiveVolume> = {
           break;
         case 20:
           m.keepsData = r.bool();
+          break;
+        case 30:
+          m.disk = VolumeDisk.read(r, r.uint32() + r.pos);
+          break;
+        case 31:
+          m.lineage = toSafe(r.uint64(), 'lineage');
           break;
         case 160:
           m.store = ObjectStore.read(r, r.uint32() + r.pos);
@@ -17813,6 +17864,524 @@ export const WorkRemoveVolume: MessageCodec<WorkRemoveVolume> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return WorkRemoveVolume.read(r, r.len);
+  },
+};
+
+export interface WorkSizedVolume {
+  readonly action?:
+    | { readonly kind: 'takeSnapshots'; readonly takeSnapshots: TakeSnapshots }
+    | { readonly kind: 'listSnapshots'; readonly listSnapshots: VolumeData }
+    | { readonly kind: 'removeSnapshots'; readonly removeSnapshots: RemoveSnapshots }
+    | { readonly kind: 'restoreSnapshot'; readonly restoreSnapshot: ReturnToSnapshot }
+    | { readonly kind: 'grow'; readonly grow: ChangeDisk }
+    | { readonly kind: 'convert'; readonly convert: ChangeDisk }
+    | { readonly kind: 'useStandby'; readonly useStandby: UseStandby }
+    | { readonly kind: 'removeStandby'; readonly removeStandby: RemoveStandby }
+    | undefined;
+}
+export const WorkSizedVolume: MessageCodec<WorkSizedVolume> = {
+  typeName: 'tessera.v1.WorkSizedVolume',
+  fields: [
+    { name: 'takeSnapshots', number: 1, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => TakeSnapshots as MessageCodec<never> },
+    { name: 'listSnapshots', number: 2, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => VolumeData as MessageCodec<never> },
+    { name: 'removeSnapshots', number: 3, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => RemoveSnapshots as MessageCodec<never> },
+    { name: 'restoreSnapshot', number: 4, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ReturnToSnapshot as MessageCodec<never> },
+    { name: 'grow', number: 5, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ChangeDisk as MessageCodec<never> },
+    { name: 'convert', number: 6, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ChangeDisk as MessageCodec<never> },
+    { name: 'useStandby', number: 7, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => UseStandby as MessageCodec<never> },
+    { name: 'removeStandby', number: 8, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => RemoveStandby as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    switch (m.action?.kind) {
+      case 'takeSnapshots':
+        TakeSnapshots.write(m.action.takeSnapshots, w.uint32(10).fork()).ldelim();
+        break;
+      case 'listSnapshots':
+        VolumeData.write(m.action.listSnapshots, w.uint32(18).fork()).ldelim();
+        break;
+      case 'removeSnapshots':
+        RemoveSnapshots.write(m.action.removeSnapshots, w.uint32(26).fork()).ldelim();
+        break;
+      case 'restoreSnapshot':
+        ReturnToSnapshot.write(m.action.restoreSnapshot, w.uint32(34).fork()).ldelim();
+        break;
+      case 'grow':
+        ChangeDisk.write(m.action.grow, w.uint32(42).fork()).ldelim();
+        break;
+      case 'convert':
+        ChangeDisk.write(m.action.convert, w.uint32(50).fork()).ldelim();
+        break;
+      case 'useStandby':
+        UseStandby.write(m.action.useStandby, w.uint32(58).fork()).ldelim();
+        break;
+      case 'removeStandby':
+        RemoveStandby.write(m.action.removeStandby, w.uint32(66).fork()).ldelim();
+        break;
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkSizedVolume.write, m);
+  },
+  read(r, end) {
+    const m = WorkSizedVolume.create() as Mutable<WorkSizedVolume>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.action = { kind: 'takeSnapshots', takeSnapshots: TakeSnapshots.read(r, r.uint32() + r.pos) };
+          break;
+        case 2:
+          m.action = { kind: 'listSnapshots', listSnapshots: VolumeData.read(r, r.uint32() + r.pos) };
+          break;
+        case 3:
+          m.action = { kind: 'removeSnapshots', removeSnapshots: RemoveSnapshots.read(r, r.uint32() + r.pos) };
+          break;
+        case 4:
+          m.action = { kind: 'restoreSnapshot', restoreSnapshot: ReturnToSnapshot.read(r, r.uint32() + r.pos) };
+          break;
+        case 5:
+          m.action = { kind: 'grow', grow: ChangeDisk.read(r, r.uint32() + r.pos) };
+          break;
+        case 6:
+          m.action = { kind: 'convert', convert: ChangeDisk.read(r, r.uint32() + r.pos) };
+          break;
+        case 7:
+          m.action = { kind: 'useStandby', useStandby: UseStandby.read(r, r.uint32() + r.pos) };
+          break;
+        case 8:
+          m.action = { kind: 'removeStandby', removeStandby: RemoveStandby.read(r, r.uint32() + r.pos) };
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkSizedVolume;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkSizedVolume.read(r, r.len);
+  },
+};
+
+export interface VolumeData {
+  readonly volumeId: string;
+  readonly epoch: number;
+  readonly sinceEpoch: number;
+}
+export const VolumeData: MessageCodec<VolumeData> = {
+  typeName: 'tessera.v1.VolumeData',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'sinceEpoch', number: 3, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', epoch: 0, sinceEpoch: 0, ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.sinceEpoch !== 0) w.uint32(24).uint32(m.sinceEpoch);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeData.write, m);
+  },
+  read(r, end) {
+    const m = VolumeData.create() as Mutable<VolumeData>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.epoch = r.uint32();
+          break;
+        case 3:
+          m.sinceEpoch = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeData;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeData.read(r, r.len);
+  },
+};
+
+export interface SnapshotIds {
+  readonly ids: readonly string[];
+}
+export const SnapshotIds: MessageCodec<SnapshotIds> = {
+  typeName: 'tessera.v1.SnapshotIds',
+  fields: [
+    { name: 'ids', number: 1, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { ids: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.ids) w.uint32(10).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(SnapshotIds.write, m);
+  },
+  read(r, end) {
+    const m = SnapshotIds.create() as Mutable<SnapshotIds>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ids.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as SnapshotIds;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return SnapshotIds.read(r, r.len);
+  },
+};
+
+export interface TakeSnapshots {
+  readonly volumes: readonly VolumeData[];
+  readonly snapshot: string;
+  readonly keep: number;
+  readonly base: string;
+  readonly isOnlyIfChanged: boolean;
+}
+export const TakeSnapshots: MessageCodec<TakeSnapshots> = {
+  typeName: 'tessera.v1.TakeSnapshots',
+  fields: [
+    { name: 'volumes', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => VolumeData as MessageCodec<never> },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+    { name: 'keep', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'base', number: 4, type: 'string', shape: 'one' },
+    { name: 'isOnlyIfChanged', number: 5, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { volumes: [], snapshot: '', keep: 0, base: '', isOnlyIfChanged: false, ...init };
+  },
+  write(m, w) {
+    for (const v of m.volumes) VolumeData.write(v, w.uint32(10).fork()).ldelim();
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    if (m.keep !== 0) w.uint32(24).uint32(m.keep);
+    if (m.base !== '') w.uint32(34).string(m.base);
+    if (m.isOnlyIfChanged !== false) w.uint32(40).bool(m.isOnlyIfChanged);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(TakeSnapshots.write, m);
+  },
+  read(r, end) {
+    const m = TakeSnapshots.create() as Mutable<TakeSnapshots>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumes.push(VolumeData.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        case 3:
+          m.keep = r.uint32();
+          break;
+        case 4:
+          m.base = r.string();
+          break;
+        case 5:
+          m.isOnlyIfChanged = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as TakeSnapshots;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return TakeSnapshots.read(r, r.len);
+  },
+};
+
+export interface RemoveSnapshots {
+  readonly volume?: VolumeData | undefined;
+  readonly ids: readonly string[];
+  readonly holders: readonly string[];
+}
+export const RemoveSnapshots: MessageCodec<RemoveSnapshots> = {
+  typeName: 'tessera.v1.RemoveSnapshots',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeData as MessageCodec<never> },
+    { name: 'ids', number: 2, type: 'string', shape: 'list' },
+    { name: 'holders', number: 3, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { ids: [], holders: [], ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) VolumeData.write(m.volume, w.uint32(10).fork()).ldelim();
+    for (const v of m.ids) w.uint32(18).string(v);
+    for (const v of m.holders) w.uint32(26).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveSnapshots.write, m);
+  },
+  read(r, end) {
+    const m = RemoveSnapshots.create() as Mutable<RemoveSnapshots>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = VolumeData.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.ids.push(r.string());
+          break;
+        case 3:
+          m.holders.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveSnapshots;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveSnapshots.read(r, r.len);
+  },
+};
+
+export interface ReturnToSnapshot {
+  readonly volume?: VolumeData | undefined;
+  readonly snapshot: string;
+  readonly replaced: string;
+}
+export const ReturnToSnapshot: MessageCodec<ReturnToSnapshot> = {
+  typeName: 'tessera.v1.ReturnToSnapshot',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeData as MessageCodec<never> },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+    { name: 'replaced', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { snapshot: '', replaced: '', ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) VolumeData.write(m.volume, w.uint32(10).fork()).ldelim();
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    if (m.replaced !== '') w.uint32(26).string(m.replaced);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ReturnToSnapshot.write, m);
+  },
+  read(r, end) {
+    const m = ReturnToSnapshot.create() as Mutable<ReturnToSnapshot>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = VolumeData.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        case 3:
+          m.replaced = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ReturnToSnapshot;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ReturnToSnapshot.read(r, r.len);
+  },
+};
+
+export interface ChangeDisk {
+  readonly volume?: VolumeData | undefined;
+  readonly disk?: VolumeDisk | undefined;
+  readonly isFinal: boolean;
+}
+export const ChangeDisk: MessageCodec<ChangeDisk> = {
+  typeName: 'tessera.v1.ChangeDisk',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeData as MessageCodec<never> },
+    { name: 'disk', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
+    { name: 'isFinal', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { isFinal: false, ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) VolumeData.write(m.volume, w.uint32(10).fork()).ldelim();
+    if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(18).fork()).ldelim();
+    if (m.isFinal !== false) w.uint32(24).bool(m.isFinal);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ChangeDisk.write, m);
+  },
+  read(r, end) {
+    const m = ChangeDisk.create() as Mutable<ChangeDisk>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = VolumeData.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.disk = VolumeDisk.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.isFinal = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ChangeDisk;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ChangeDisk.read(r, r.len);
+  },
+};
+
+export interface UseStandby {
+  readonly volumeId: string;
+  readonly epoch: number;
+  readonly snapshot: string;
+}
+export const UseStandby: MessageCodec<UseStandby> = {
+  typeName: 'tessera.v1.UseStandby',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'snapshot', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', epoch: 0, snapshot: '', ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.snapshot !== '') w.uint32(26).string(m.snapshot);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UseStandby.write, m);
+  },
+  read(r, end) {
+    const m = UseStandby.create() as Mutable<UseStandby>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.epoch = r.uint32();
+          break;
+        case 3:
+          m.snapshot = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UseStandby;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UseStandby.read(r, r.len);
+  },
+};
+
+export interface RemoveStandby {
+  readonly volumeId: string;
+  readonly epoch: number;
+  readonly lineage: number;
+}
+export const RemoveStandby: MessageCodec<RemoveStandby> = {
+  typeName: 'tessera.v1.RemoveStandby',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'lineage', number: 3, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', epoch: 0, lineage: 0, ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.lineage !== 0) w.uint32(24).uint64(safe(m.lineage, 'lineage'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveStandby.write, m);
+  },
+  read(r, end) {
+    const m = RemoveStandby.create() as Mutable<RemoveStandby>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.epoch = r.uint32();
+          break;
+        case 3:
+          m.lineage = toSafe(r.uint64(), 'lineage');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveStandby;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveStandby.read(r, r.len);
   },
 };
 
@@ -18259,6 +18828,7 @@ export interface WorkUp {
     | { readonly kind: 'volumeReady'; readonly volumeReady: VolumeReady }
     | { readonly kind: 'volumeChunk'; readonly volumeChunk: Uint8Array }
     | { readonly kind: 'backupArchives'; readonly backupArchives: BackupArchives }
+    | { readonly kind: 'snapshotIds'; readonly snapshotIds: SnapshotIds }
     | { readonly kind: 'foundBlobs'; readonly foundBlobs: FoundBlobs }
     | { readonly kind: 'nodeTaskStats'; readonly nodeTaskStats: NodeTaskStats }
     | { readonly kind: 'nodeUsage'; readonly nodeUsage: NodeUsage }
@@ -18283,6 +18853,7 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'volumeReady', number: 90, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => VolumeReady as MessageCodec<never> },
     { name: 'volumeChunk', number: 91, type: 'bytes', shape: 'one', oneof: 'body' },
     { name: 'backupArchives', number: 92, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => BackupArchives as MessageCodec<never> },
+    { name: 'snapshotIds', number: 93, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => SnapshotIds as MessageCodec<never> },
     { name: 'foundBlobs', number: 120, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => FoundBlobs as MessageCodec<never> },
     { name: 'nodeTaskStats', number: 180, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeTaskStats as MessageCodec<never> },
     { name: 'nodeUsage', number: 220, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeUsage as MessageCodec<never> },
@@ -18333,6 +18904,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'backupArchives':
         BackupArchives.write(m.body.backupArchives, w.uint32(738).fork()).ldelim();
+        break;
+      case 'snapshotIds':
+        SnapshotIds.write(m.body.snapshotIds, w.uint32(746).fork()).ldelim();
         break;
       case 'foundBlobs':
         FoundBlobs.write(m.body.foundBlobs, w.uint32(962).fork()).ldelim();
@@ -18403,6 +18977,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 92:
           m.body = { kind: 'backupArchives', backupArchives: BackupArchives.read(r, r.uint32() + r.pos) };
+          break;
+        case 93:
+          m.body = { kind: 'snapshotIds', snapshotIds: SnapshotIds.read(r, r.uint32() + r.pos) };
           break;
         case 120:
           m.body = { kind: 'foundBlobs', foundBlobs: FoundBlobs.read(r, r.uint32() + r.pos) };
@@ -22470,19 +23047,33 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
 export interface VolumeReport {
   readonly directory: string;
   readonly copies: readonly HeldCopy[];
+  readonly filesystems: readonly string[];
+  readonly freeBytes: number;
+  readonly unsupported: Readonly<Record<string, string>>;
 }
 export const VolumeReport: MessageCodec<VolumeReport> = {
   typeName: 'tessera.v1.VolumeReport',
   fields: [
     { name: 'directory', number: 1, type: 'string', shape: 'one' },
     { name: 'copies', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => HeldCopy as MessageCodec<never> },
+    { name: 'filesystems', number: 3, type: 'string', shape: 'list' },
+    { name: 'freeBytes', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'unsupported', number: 5, type: 'string', shape: 'map' },
   ],
   create(init) {
-    return { directory: '', copies: [], ...init };
+    return { directory: '', copies: [], filesystems: [], freeBytes: 0, unsupported: {}, ...init };
   },
   write(m, w) {
     if (m.directory !== '') w.uint32(10).string(m.directory);
     for (const v of m.copies) HeldCopy.write(v, w.uint32(18).fork()).ldelim();
+    for (const v of m.filesystems) w.uint32(26).string(v);
+    if (m.freeBytes !== 0) w.uint32(32).uint64(safe(m.freeBytes, 'freeBytes'));
+    for (const [k, v] of Object.entries(m.unsupported)) {
+      const e = w.uint32(42).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22501,6 +23092,15 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
         case 2:
           m.copies.push(HeldCopy.read(r, r.uint32() + r.pos));
           break;
+        case 3:
+          m.filesystems.push(r.string());
+          break;
+        case 4:
+          m.freeBytes = toSafe(r.uint64(), 'freeBytes');
+          break;
+        case 5:
+          readMapEntry(r, m.unsupported, '', () => r.string());
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -22518,6 +23118,9 @@ export interface HeldCopy {
   readonly epoch: number;
   readonly phase: CopyPhase;
   readonly folder: string;
+  readonly disk?: VolumeDisk | undefined;
+  readonly usedBytes: number;
+  readonly holders: readonly string[];
 }
 export const HeldCopy: MessageCodec<HeldCopy> = {
   typeName: 'tessera.v1.HeldCopy',
@@ -22526,15 +23129,21 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
     { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
     { name: 'phase', number: 3, type: 'object', shape: 'one', names: CopyPhaseNames },
     { name: 'folder', number: 4, type: 'string', shape: 'one' },
+    { name: 'disk', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
+    { name: 'usedBytes', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'holders', number: 7, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, phase: 0, folder: '', ...init };
+    return { volumeId: '', epoch: 0, phase: 0, folder: '', usedBytes: 0, holders: [], ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
     if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
     if (m.phase !== 0) w.uint32(24).int32(m.phase);
     if (m.folder !== '') w.uint32(34).string(m.folder);
+    if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(42).fork()).ldelim();
+    if (m.usedBytes !== 0) w.uint32(48).uint64(safe(m.usedBytes, 'usedBytes'));
+    for (const v of m.holders) w.uint32(58).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -22558,6 +23167,15 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
           break;
         case 4:
           m.folder = r.string();
+          break;
+        case 5:
+          m.disk = VolumeDisk.read(r, r.uint32() + r.pos);
+          break;
+        case 6:
+          m.usedBytes = toSafe(r.uint64(), 'usedBytes');
+          break;
+        case 7:
+          m.holders.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -23489,6 +24107,12 @@ export interface Volume {
   readonly failedMoves: readonly FailedMove[];
   readonly search?: VolumeSearch | undefined;
   readonly replacedAtMs: number;
+  readonly disk?: VolumeDisk | undefined;
+  readonly operation?: VolumeOperation | undefined;
+  readonly failedOperation?: VolumeOperation | undefined;
+  readonly standby?: VolumeStandby | undefined;
+  readonly lastSnapshot?: VolumeBackup | undefined;
+  readonly failover?: VolumeFailover | undefined;
 }
 export const Volume: MessageCodec<Volume> = {
   typeName: 'tessera.v1.Volume',
@@ -23508,6 +24132,12 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'failedMoves', number: 22, type: 'object', shape: 'list', message: (): MessageCodec<never> => FailedMove as MessageCodec<never> },
     { name: 'search', number: 23, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeSearch as MessageCodec<never> },
     { name: 'replacedAtMs', number: 24, type: 'uint64', shape: 'one' },
+    { name: 'disk', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
+    { name: 'operation', number: 31, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeOperation as MessageCodec<never> },
+    { name: 'failedOperation', number: 32, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeOperation as MessageCodec<never> },
+    { name: 'standby', number: 33, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeStandby as MessageCodec<never> },
+    { name: 'lastSnapshot', number: 34, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackup as MessageCodec<never> },
+    { name: 'failover', number: 35, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeFailover as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, ...init };
@@ -23528,6 +24158,12 @@ export const Volume: MessageCodec<Volume> = {
     for (const v of m.failedMoves) FailedMove.write(v, w.uint32(178).fork()).ldelim();
     if (m.search !== undefined) VolumeSearch.write(m.search, w.uint32(186).fork()).ldelim();
     if (m.replacedAtMs !== 0) w.uint32(192).uint64(safe(m.replacedAtMs, 'replacedAtMs'));
+    if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(242).fork()).ldelim();
+    if (m.operation !== undefined) VolumeOperation.write(m.operation, w.uint32(250).fork()).ldelim();
+    if (m.failedOperation !== undefined) VolumeOperation.write(m.failedOperation, w.uint32(258).fork()).ldelim();
+    if (m.standby !== undefined) VolumeStandby.write(m.standby, w.uint32(266).fork()).ldelim();
+    if (m.lastSnapshot !== undefined) VolumeBackup.write(m.lastSnapshot, w.uint32(274).fork()).ldelim();
+    if (m.failover !== undefined) VolumeFailover.write(m.failover, w.uint32(282).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -23585,6 +24221,24 @@ export const Volume: MessageCodec<Volume> = {
         case 24:
           m.replacedAtMs = toSafe(r.uint64(), 'replacedAtMs');
           break;
+        case 30:
+          m.disk = VolumeDisk.read(r, r.uint32() + r.pos);
+          break;
+        case 31:
+          m.operation = VolumeOperation.read(r, r.uint32() + r.pos);
+          break;
+        case 32:
+          m.failedOperation = VolumeOperation.read(r, r.uint32() + r.pos);
+          break;
+        case 33:
+          m.standby = VolumeStandby.read(r, r.uint32() + r.pos);
+          break;
+        case 34:
+          m.lastSnapshot = VolumeBackup.read(r, r.uint32() + r.pos);
+          break;
+        case 35:
+          m.failover = VolumeFailover.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -23597,6 +24251,350 @@ export const Volume: MessageCodec<Volume> = {
   },
 };
 
+export interface VolumeDisk {
+  readonly sizeBytes: number;
+  readonly filesystem: string;
+}
+export const VolumeDisk: MessageCodec<VolumeDisk> = {
+  typeName: 'tessera.v1.VolumeDisk',
+  fields: [
+    { name: 'sizeBytes', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'filesystem', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { sizeBytes: 0, filesystem: '', ...init };
+  },
+  write(m, w) {
+    if (m.sizeBytes !== 0) w.uint32(8).uint64(safe(m.sizeBytes, 'sizeBytes'));
+    if (m.filesystem !== '') w.uint32(18).string(m.filesystem);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeDisk.write, m);
+  },
+  read(r, end) {
+    const m = VolumeDisk.create() as Mutable<VolumeDisk>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.sizeBytes = toSafe(r.uint64(), 'sizeBytes');
+          break;
+        case 2:
+          m.filesystem = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeDisk;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeDisk.read(r, r.len);
+  },
+};
+
+export interface VolumeStorage {
+  readonly sizeBytes: number;
+  readonly filesystem: string;
+  readonly snapshotPeriodMs: number;
+  readonly snapshotKeep: number;
+  readonly skipsDeploymentSnapshots: boolean;
+  readonly standbyPeriodMs: number;
+}
+export const VolumeStorage: MessageCodec<VolumeStorage> = {
+  typeName: 'tessera.v1.VolumeStorage',
+  fields: [
+    { name: 'sizeBytes', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'filesystem', number: 2, type: 'string', shape: 'one' },
+    { name: 'snapshotPeriodMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'snapshotKeep', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'skipsDeploymentSnapshots', number: 5, type: 'bool', shape: 'one' },
+    { name: 'standbyPeriodMs', number: 6, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.sizeBytes !== 0) w.uint32(8).uint64(safe(m.sizeBytes, 'sizeBytes'));
+    if (m.filesystem !== '') w.uint32(18).string(m.filesystem);
+    if (m.snapshotPeriodMs !== 0) w.uint32(24).uint64(safe(m.snapshotPeriodMs, 'snapshotPeriodMs'));
+    if (m.snapshotKeep !== 0) w.uint32(32).uint32(m.snapshotKeep);
+    if (m.skipsDeploymentSnapshots !== false) w.uint32(40).bool(m.skipsDeploymentSnapshots);
+    if (m.standbyPeriodMs !== 0) w.uint32(48).uint64(safe(m.standbyPeriodMs, 'standbyPeriodMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeStorage.write, m);
+  },
+  read(r, end) {
+    const m = VolumeStorage.create() as Mutable<VolumeStorage>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.sizeBytes = toSafe(r.uint64(), 'sizeBytes');
+          break;
+        case 2:
+          m.filesystem = r.string();
+          break;
+        case 3:
+          m.snapshotPeriodMs = toSafe(r.uint64(), 'snapshotPeriodMs');
+          break;
+        case 4:
+          m.snapshotKeep = r.uint32();
+          break;
+        case 5:
+          m.skipsDeploymentSnapshots = r.bool();
+          break;
+        case 6:
+          m.standbyPeriodMs = toSafe(r.uint64(), 'standbyPeriodMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeStorage;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeStorage.read(r, r.len);
+  },
+};
+
+export interface VolumeOperation {
+  readonly id: string;
+  readonly kind: VolumeOperationKind;
+  readonly startedAtMs: number;
+  readonly isStopping: boolean;
+  readonly disk?: VolumeDisk | undefined;
+  readonly snapshot: string;
+  readonly sourceId: string;
+  readonly stack: string;
+  readonly error: string;
+  readonly failedAtMs: number;
+}
+export const VolumeOperation: MessageCodec<VolumeOperation> = {
+  typeName: 'tessera.v1.VolumeOperation',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'kind', number: 2, type: 'object', shape: 'one', names: VolumeOperationKindNames },
+    { name: 'startedAtMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'isStopping', number: 4, type: 'bool', shape: 'one' },
+    { name: 'disk', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
+    { name: 'snapshot', number: 6, type: 'string', shape: 'one' },
+    { name: 'sourceId', number: 7, type: 'string', shape: 'one' },
+    { name: 'stack', number: 8, type: 'string', shape: 'one' },
+    { name: 'error', number: 9, type: 'string', shape: 'one' },
+    { name: 'failedAtMs', number: 10, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', kind: 0, startedAtMs: 0, isStopping: false, snapshot: '', sourceId: '', stack: '', error: '', failedAtMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.kind !== 0) w.uint32(16).int32(m.kind);
+    if (m.startedAtMs !== 0) w.uint32(24).uint64(safe(m.startedAtMs, 'startedAtMs'));
+    if (m.isStopping !== false) w.uint32(32).bool(m.isStopping);
+    if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(42).fork()).ldelim();
+    if (m.snapshot !== '') w.uint32(50).string(m.snapshot);
+    if (m.sourceId !== '') w.uint32(58).string(m.sourceId);
+    if (m.stack !== '') w.uint32(66).string(m.stack);
+    if (m.error !== '') w.uint32(74).string(m.error);
+    if (m.failedAtMs !== 0) w.uint32(80).uint64(safe(m.failedAtMs, 'failedAtMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeOperation.write, m);
+  },
+  read(r, end) {
+    const m = VolumeOperation.create() as Mutable<VolumeOperation>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.kind = r.int32() as VolumeOperationKind;
+          break;
+        case 3:
+          m.startedAtMs = toSafe(r.uint64(), 'startedAtMs');
+          break;
+        case 4:
+          m.isStopping = r.bool();
+          break;
+        case 5:
+          m.disk = VolumeDisk.read(r, r.uint32() + r.pos);
+          break;
+        case 6:
+          m.snapshot = r.string();
+          break;
+        case 7:
+          m.sourceId = r.string();
+          break;
+        case 8:
+          m.stack = r.string();
+          break;
+        case 9:
+          m.error = r.string();
+          break;
+        case 10:
+          m.failedAtMs = toSafe(r.uint64(), 'failedAtMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeOperation;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeOperation.read(r, r.len);
+  },
+};
+
+export interface VolumeStandby {
+  readonly nodeId: string;
+  readonly snapshot: string;
+  readonly atMs: number;
+  readonly isIdle: boolean;
+  readonly targetId: string;
+  readonly error: string;
+  readonly sinceMs: number;
+}
+export const VolumeStandby: MessageCodec<VolumeStandby> = {
+  typeName: 'tessera.v1.VolumeStandby',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+    { name: 'atMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'isIdle', number: 4, type: 'bool', shape: 'one' },
+    { name: 'targetId', number: 5, type: 'string', shape: 'one' },
+    { name: 'error', number: 6, type: 'string', shape: 'one' },
+    { name: 'sinceMs', number: 7, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeId: '', snapshot: '', atMs: 0, isIdle: false, targetId: '', error: '', sinceMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    if (m.atMs !== 0) w.uint32(24).uint64(safe(m.atMs, 'atMs'));
+    if (m.isIdle !== false) w.uint32(32).bool(m.isIdle);
+    if (m.targetId !== '') w.uint32(42).string(m.targetId);
+    if (m.error !== '') w.uint32(50).string(m.error);
+    if (m.sinceMs !== 0) w.uint32(56).uint64(safe(m.sinceMs, 'sinceMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeStandby.write, m);
+  },
+  read(r, end) {
+    const m = VolumeStandby.create() as Mutable<VolumeStandby>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        case 3:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 4:
+          m.isIdle = r.bool();
+          break;
+        case 5:
+          m.targetId = r.string();
+          break;
+        case 6:
+          m.error = r.string();
+          break;
+        case 7:
+          m.sinceMs = toSafe(r.uint64(), 'sinceMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeStandby;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeStandby.read(r, r.len);
+  },
+};
+
+export interface VolumeFailover {
+  readonly atMs: number;
+  readonly fromNodeId: string;
+  readonly standbyAtMs: number;
+  readonly lostMs: number;
+}
+export const VolumeFailover: MessageCodec<VolumeFailover> = {
+  typeName: 'tessera.v1.VolumeFailover',
+  fields: [
+    { name: 'atMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'fromNodeId', number: 2, type: 'string', shape: 'one' },
+    { name: 'standbyAtMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'lostMs', number: 4, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { atMs: 0, fromNodeId: '', standbyAtMs: 0, lostMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.atMs !== 0) w.uint32(8).uint64(safe(m.atMs, 'atMs'));
+    if (m.fromNodeId !== '') w.uint32(18).string(m.fromNodeId);
+    if (m.standbyAtMs !== 0) w.uint32(24).uint64(safe(m.standbyAtMs, 'standbyAtMs'));
+    if (m.lostMs !== 0) w.uint32(32).uint64(safe(m.lostMs, 'lostMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeFailover.write, m);
+  },
+  read(r, end) {
+    const m = VolumeFailover.create() as Mutable<VolumeFailover>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 2:
+          m.fromNodeId = r.string();
+          break;
+        case 3:
+          m.standbyAtMs = toSafe(r.uint64(), 'standbyAtMs');
+          break;
+        case 4:
+          m.lostMs = toSafe(r.uint64(), 'lostMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeFailover;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeFailover.read(r, r.len);
+  },
+};
+
 export interface VolumeSpec {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -23604,6 +24602,7 @@ export interface VolumeSpec {
   readonly options: Readonly<Record<string, string>>;
   readonly backup?: VolumeBackupPolicy | undefined;
   readonly isShared: boolean;
+  readonly storage?: VolumeStorage | undefined;
 }
 export const VolumeSpec: MessageCodec<VolumeSpec> = {
   typeName: 'tessera.v1.VolumeSpec',
@@ -23614,6 +24613,7 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
     { name: 'options', number: 4, type: 'string', shape: 'map' },
     { name: 'backup', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackupPolicy as MessageCodec<never> },
     { name: 'isShared', number: 40, type: 'bool', shape: 'one' },
+    { name: 'storage', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeStorage as MessageCodec<never> },
   ],
   create(init) {
     return { name: '', labels: {}, driver: '', options: {}, isShared: false, ...init };
@@ -23635,6 +24635,7 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
     }
     if (m.backup !== undefined) VolumeBackupPolicy.write(m.backup, w.uint32(42).fork()).ldelim();
     if (m.isShared !== false) w.uint32(320).bool(m.isShared);
+    if (m.storage !== undefined) VolumeStorage.write(m.storage, w.uint32(402).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -23664,6 +24665,9 @@ export const VolumeSpec: MessageCodec<VolumeSpec> = {
           break;
         case 40:
           m.isShared = r.bool();
+          break;
+        case 50:
+          m.storage = VolumeStorage.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24050,6 +25054,8 @@ export interface TaskVolume {
   readonly options: Readonly<Record<string, string>>;
   readonly isNew: boolean;
   readonly sinceEpoch: number;
+  readonly disk?: VolumeDisk | undefined;
+  readonly snapshot: string;
 }
 export const TaskVolume: MessageCodec<TaskVolume> = {
   typeName: 'tessera.v1.TaskVolume',
@@ -24060,9 +25066,11 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     { name: 'options', number: 4, type: 'string', shape: 'map' },
     { name: 'isNew', number: 5, type: 'bool', shape: 'one' },
     { name: 'sinceEpoch', number: 20, type: 'uint32', shape: 'one' },
+    { name: 'disk', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
+    { name: 'snapshot', number: 31, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, ...init };
+    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, snapshot: '', ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -24076,6 +25084,8 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     }
     if (m.isNew !== false) w.uint32(40).bool(m.isNew);
     if (m.sinceEpoch !== 0) w.uint32(160).uint32(m.sinceEpoch);
+    if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(242).fork()).ldelim();
+    if (m.snapshot !== '') w.uint32(250).string(m.snapshot);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24105,6 +25115,12 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
           break;
         case 20:
           m.sinceEpoch = r.uint32();
+          break;
+        case 30:
+          m.disk = VolumeDisk.read(r, r.uint32() + r.pos);
+          break;
+        case 31:
+          m.snapshot = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -27562,6 +28578,7 @@ export interface Mount {
   readonly subpath: string;
   readonly isInMemory: boolean;
   readonly isOpenToAll: boolean;
+  readonly storage?: VolumeStorage | undefined;
 }
 export const Mount: MessageCodec<Mount> = {
   typeName: 'tessera.v1.Mount',
@@ -27580,6 +28597,7 @@ export const Mount: MessageCodec<Mount> = {
     { name: 'subpath', number: 370, type: 'string', shape: 'one' },
     { name: 'isInMemory', number: 371, type: 'bool', shape: 'one' },
     { name: 'isOpenToAll', number: 640, type: 'bool', shape: 'one' },
+    { name: 'storage', number: 700, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeStorage as MessageCodec<never> },
   ],
   create(init) {
     return { kind: 0, source: '', target: '', isReadOnly: false, tmpfsSizeBytes: 0, tmpfsMode: 0, isExisting: false, isCopyDisabled: false, content: '', file: '', isShared: false, subpath: '', isInMemory: false, isOpenToAll: false, ...init };
@@ -27599,6 +28617,7 @@ export const Mount: MessageCodec<Mount> = {
     if (m.subpath !== '') w.uint32(2962).string(m.subpath);
     if (m.isInMemory !== false) w.uint32(2968).bool(m.isInMemory);
     if (m.isOpenToAll !== false) w.uint32(5120).bool(m.isOpenToAll);
+    if (m.storage !== undefined) VolumeStorage.write(m.storage, w.uint32(5602).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27652,6 +28671,9 @@ export const Mount: MessageCodec<Mount> = {
           break;
         case 640:
           m.isOpenToAll = r.bool();
+          break;
+        case 700:
+          m.storage = VolumeStorage.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -34619,6 +35641,535 @@ export const AcmeSpec: MessageCodec<AcmeSpec> = {
   },
 };
 
+export interface VolumeSnapshot {
+  readonly id: string;
+  readonly name: string;
+  readonly kind: string;
+  readonly atMs: number;
+}
+export const VolumeSnapshot: MessageCodec<VolumeSnapshot> = {
+  typeName: 'tessera.v1.VolumeSnapshot',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'name', number: 2, type: 'string', shape: 'one' },
+    { name: 'kind', number: 3, type: 'string', shape: 'one' },
+    { name: 'atMs', number: 4, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', name: '', kind: '', atMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.name !== '') w.uint32(18).string(m.name);
+    if (m.kind !== '') w.uint32(26).string(m.kind);
+    if (m.atMs !== 0) w.uint32(32).uint64(safe(m.atMs, 'atMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeSnapshot.write, m);
+  },
+  read(r, end) {
+    const m = VolumeSnapshot.create() as Mutable<VolumeSnapshot>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.name = r.string();
+          break;
+        case 3:
+          m.kind = r.string();
+          break;
+        case 4:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeSnapshot;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeSnapshot.read(r, r.len);
+  },
+};
+
+export interface CreateSnapshotRequest {
+  readonly ref: string;
+  readonly name: string;
+}
+export const CreateSnapshotRequest: MessageCodec<CreateSnapshotRequest> = {
+  typeName: 'tessera.v1.CreateSnapshotRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'name', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', name: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.name !== '') w.uint32(18).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateSnapshotRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateSnapshotRequest.create() as Mutable<CreateSnapshotRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateSnapshotRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateSnapshotRequest.read(r, r.len);
+  },
+};
+
+export interface CreateSnapshotResponse {
+  readonly snapshot?: VolumeSnapshot | undefined;
+  readonly volumes: readonly string[];
+  readonly warnings: readonly string[];
+}
+export const CreateSnapshotResponse: MessageCodec<CreateSnapshotResponse> = {
+  typeName: 'tessera.v1.CreateSnapshotResponse',
+  fields: [
+    { name: 'snapshot', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeSnapshot as MessageCodec<never> },
+    { name: 'volumes', number: 2, type: 'string', shape: 'list' },
+    { name: 'warnings', number: 3, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { volumes: [], warnings: [], ...init };
+  },
+  write(m, w) {
+    if (m.snapshot !== undefined) VolumeSnapshot.write(m.snapshot, w.uint32(10).fork()).ldelim();
+    for (const v of m.volumes) w.uint32(18).string(v);
+    for (const v of m.warnings) w.uint32(26).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateSnapshotResponse.write, m);
+  },
+  read(r, end) {
+    const m = CreateSnapshotResponse.create() as Mutable<CreateSnapshotResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.snapshot = VolumeSnapshot.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.volumes.push(r.string());
+          break;
+        case 3:
+          m.warnings.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateSnapshotResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateSnapshotResponse.read(r, r.len);
+  },
+};
+
+export interface ListSnapshotsRequest {
+  readonly ref: string;
+}
+export const ListSnapshotsRequest: MessageCodec<ListSnapshotsRequest> = {
+  typeName: 'tessera.v1.ListSnapshotsRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListSnapshotsRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListSnapshotsRequest.create() as Mutable<ListSnapshotsRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListSnapshotsRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListSnapshotsRequest.read(r, r.len);
+  },
+};
+
+export interface ListSnapshotsResponse {
+  readonly snapshots: readonly VolumeSnapshot[];
+}
+export const ListSnapshotsResponse: MessageCodec<ListSnapshotsResponse> = {
+  typeName: 'tessera.v1.ListSnapshotsResponse',
+  fields: [
+    { name: 'snapshots', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => VolumeSnapshot as MessageCodec<never> },
+  ],
+  create(init) {
+    return { snapshots: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.snapshots) VolumeSnapshot.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListSnapshotsResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListSnapshotsResponse.create() as Mutable<ListSnapshotsResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.snapshots.push(VolumeSnapshot.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListSnapshotsResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListSnapshotsResponse.read(r, r.len);
+  },
+};
+
+export interface RemoveSnapshotRequest {
+  readonly ref: string;
+  readonly snapshot: string;
+}
+export const RemoveSnapshotRequest: MessageCodec<RemoveSnapshotRequest> = {
+  typeName: 'tessera.v1.RemoveSnapshotRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', snapshot: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveSnapshotRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveSnapshotRequest.create() as Mutable<RemoveSnapshotRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveSnapshotRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveSnapshotRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveSnapshotResponse {
+}
+export const RemoveSnapshotResponse: MessageCodec<RemoveSnapshotResponse> = {
+  typeName: 'tessera.v1.RemoveSnapshotResponse',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveSnapshotResponse.write, m);
+  },
+  read(r, end) {
+    const m = RemoveSnapshotResponse.create() as Mutable<RemoveSnapshotResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveSnapshotResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveSnapshotResponse.read(r, r.len);
+  },
+};
+
+export interface RestoreSnapshotRequest {
+  readonly ref: string;
+  readonly snapshot: string;
+  readonly includesOthers: boolean;
+  readonly isAlone: boolean;
+}
+export const RestoreSnapshotRequest: MessageCodec<RestoreSnapshotRequest> = {
+  typeName: 'tessera.v1.RestoreSnapshotRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+    { name: 'includesOthers', number: 3, type: 'bool', shape: 'one' },
+    { name: 'isAlone', number: 4, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', snapshot: '', includesOthers: false, isAlone: false, ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    if (m.includesOthers !== false) w.uint32(24).bool(m.includesOthers);
+    if (m.isAlone !== false) w.uint32(32).bool(m.isAlone);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RestoreSnapshotRequest.write, m);
+  },
+  read(r, end) {
+    const m = RestoreSnapshotRequest.create() as Mutable<RestoreSnapshotRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        case 3:
+          m.includesOthers = r.bool();
+          break;
+        case 4:
+          m.isAlone = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RestoreSnapshotRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RestoreSnapshotRequest.read(r, r.len);
+  },
+};
+
+export interface RestoreSnapshotResponse {
+  readonly volumes: readonly Volume[];
+  readonly replaced?: VolumeSnapshot | undefined;
+}
+export const RestoreSnapshotResponse: MessageCodec<RestoreSnapshotResponse> = {
+  typeName: 'tessera.v1.RestoreSnapshotResponse',
+  fields: [
+    { name: 'volumes', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+    { name: 'replaced', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeSnapshot as MessageCodec<never> },
+  ],
+  create(init) {
+    return { volumes: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.volumes) Volume.write(v, w.uint32(10).fork()).ldelim();
+    if (m.replaced !== undefined) VolumeSnapshot.write(m.replaced, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RestoreSnapshotResponse.write, m);
+  },
+  read(r, end) {
+    const m = RestoreSnapshotResponse.create() as Mutable<RestoreSnapshotResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumes.push(Volume.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.replaced = VolumeSnapshot.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RestoreSnapshotResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RestoreSnapshotResponse.read(r, r.len);
+  },
+};
+
+export interface CloneVolumeRequest {
+  readonly ref: string;
+  readonly snapshot: string;
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly nodeRef: string;
+}
+export const CloneVolumeRequest: MessageCodec<CloneVolumeRequest> = {
+  typeName: 'tessera.v1.CloneVolumeRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+    { name: 'name', number: 3, type: 'string', shape: 'one' },
+    { name: 'labels', number: 4, type: 'string', shape: 'map' },
+    { name: 'nodeRef', number: 5, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', snapshot: '', name: '', labels: {}, nodeRef: '', ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    if (m.name !== '') w.uint32(26).string(m.name);
+    for (const [k, v] of Object.entries(m.labels)) {
+      const e = w.uint32(34).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.nodeRef !== '') w.uint32(42).string(m.nodeRef);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CloneVolumeRequest.write, m);
+  },
+  read(r, end) {
+    const m = CloneVolumeRequest.create() as Mutable<CloneVolumeRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        case 3:
+          m.name = r.string();
+          break;
+        case 4:
+          readMapEntry(r, m.labels, '', () => r.string());
+          break;
+        case 5:
+          m.nodeRef = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CloneVolumeRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CloneVolumeRequest.read(r, r.len);
+  },
+};
+
+export interface CloneVolumeResponse {
+  readonly volume?: Volume | undefined;
+}
+export const CloneVolumeResponse: MessageCodec<CloneVolumeResponse> = {
+  typeName: 'tessera.v1.CloneVolumeResponse',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) Volume.write(m.volume, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CloneVolumeResponse.write, m);
+  },
+  read(r, end) {
+    const m = CloneVolumeResponse.create() as Mutable<CloneVolumeResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = Volume.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CloneVolumeResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CloneVolumeResponse.read(r, r.len);
+  },
+};
+
 export interface StackSpec {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -35207,6 +36758,8 @@ export interface StackRevision {
   readonly undone?: StackAdditions | undefined;
   readonly author: string;
   readonly hiddenValues: readonly string[];
+  readonly snapshot: string;
+  readonly snapshotVolumeIds: readonly string[];
 }
 export const StackRevision: MessageCodec<StackRevision> = {
   typeName: 'tessera.v1.StackRevision',
@@ -35227,9 +36780,11 @@ export const StackRevision: MessageCodec<StackRevision> = {
     { name: 'undone', number: 14, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackAdditions as MessageCodec<never> },
     { name: 'author', number: 19, type: 'string', shape: 'one' },
     { name: 'hiddenValues', number: 660, type: 'string', shape: 'list' },
+    { name: 'snapshot', number: 700, type: 'string', shape: 'one' },
+    { name: 'snapshotVolumeIds', number: 701, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { id: '', stackId: '', number: 0, spec: empty, secretIds: [], configIds: [], restoredRevision: 0, services: [], keepsLeft: false, author: '', hiddenValues: [], ...init };
+    return { id: '', stackId: '', number: 0, spec: empty, secretIds: [], configIds: [], restoredRevision: 0, services: [], keepsLeft: false, author: '', hiddenValues: [], snapshot: '', snapshotVolumeIds: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -35248,6 +36803,8 @@ export const StackRevision: MessageCodec<StackRevision> = {
     if (m.undone !== undefined) StackAdditions.write(m.undone, w.uint32(114).fork()).ldelim();
     if (m.author !== '') w.uint32(154).string(m.author);
     for (const v of m.hiddenValues) w.uint32(5282).string(v);
+    if (m.snapshot !== '') w.uint32(5602).string(m.snapshot);
+    for (const v of m.snapshotVolumeIds) w.uint32(5610).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35307,6 +36864,12 @@ export const StackRevision: MessageCodec<StackRevision> = {
           break;
         case 660:
           m.hiddenValues.push(r.string());
+          break;
+        case 700:
+          m.snapshot = r.string();
+          break;
+        case 701:
+          m.snapshotVolumeIds.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -35824,6 +37387,7 @@ export interface RollbackStackRequest {
   readonly ref: string;
   readonly toRevision: number;
   readonly revision?: number | undefined;
+  readonly restoresData: boolean;
 }
 export const RollbackStackRequest: MessageCodec<RollbackStackRequest> = {
   typeName: 'tessera.v1.RollbackStackRequest',
@@ -35831,14 +37395,16 @@ export const RollbackStackRequest: MessageCodec<RollbackStackRequest> = {
     { name: 'ref', number: 1, type: 'string', shape: 'one' },
     { name: 'toRevision', number: 2, type: 'uint32', shape: 'one' },
     { name: 'revision', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'restoresData', number: 700, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { ref: '', toRevision: 0, ...init };
+    return { ref: '', toRevision: 0, restoresData: false, ...init };
   },
   write(m, w) {
     if (m.ref !== '') w.uint32(10).string(m.ref);
     if (m.toRevision !== 0) w.uint32(16).uint32(m.toRevision);
     if (m.revision !== undefined) w.uint32(24).uint32(m.revision);
+    if (m.restoresData !== false) w.uint32(5600).bool(m.restoresData);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35860,6 +37426,9 @@ export const RollbackStackRequest: MessageCodec<RollbackStackRequest> = {
         case 3:
           m.revision = r.uint32();
           break;
+        case 700:
+          m.restoresData = r.bool();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -35876,6 +37445,7 @@ export interface RollbackStackResponse {
   readonly stack?: Stack | undefined;
   readonly changes: readonly StackChange[];
   readonly warnings: readonly string[];
+  readonly volumes: readonly Volume[];
 }
 export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
   typeName: 'tessera.v1.RollbackStackResponse',
@@ -35883,14 +37453,16 @@ export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
     { name: 'stack', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
     { name: 'changes', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackChange as MessageCodec<never> },
     { name: 'warnings', number: 300, type: 'string', shape: 'list' },
+    { name: 'volumes', number: 700, type: 'object', shape: 'list', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
   ],
   create(init) {
-    return { changes: [], warnings: [], ...init };
+    return { changes: [], warnings: [], volumes: [], ...init };
   },
   write(m, w) {
     if (m.stack !== undefined) Stack.write(m.stack, w.uint32(10).fork()).ldelim();
     for (const v of m.changes) StackChange.write(v, w.uint32(18).fork()).ldelim();
     for (const v of m.warnings) w.uint32(2402).string(v);
+    for (const v of m.volumes) Volume.write(v, w.uint32(5602).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -35911,6 +37483,9 @@ export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
           break;
         case 300:
           m.warnings.push(r.string());
+          break;
+        case 700:
+          m.volumes.push(Volume.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -38305,6 +39880,11 @@ export const ControlService = {
   backupVolume: method('/tessera.v1.Control/BackupVolume', false, true, BackupVolumeRequest, VolumeChunk),
   listVolumeBackups: method('/tessera.v1.Control/ListVolumeBackups', false, false, ListVolumeBackupsRequest, ListVolumeBackupsResponse),
   restoreVolume: method('/tessera.v1.Control/RestoreVolume', true, true, RestoreVolumeRequest, RestoreVolumeResponse),
+  createSnapshot: method('/tessera.v1.Control/CreateSnapshot', false, false, CreateSnapshotRequest, CreateSnapshotResponse),
+  listSnapshots: method('/tessera.v1.Control/ListSnapshots', false, false, ListSnapshotsRequest, ListSnapshotsResponse),
+  removeSnapshot: method('/tessera.v1.Control/RemoveSnapshot', false, false, RemoveSnapshotRequest, RemoveSnapshotResponse),
+  restoreSnapshot: method('/tessera.v1.Control/RestoreSnapshot', false, false, RestoreSnapshotRequest, RestoreSnapshotResponse),
+  cloneVolume: method('/tessera.v1.Control/CloneVolume', false, false, CloneVolumeRequest, CloneVolumeResponse),
   listTasks: method('/tessera.v1.Control/ListTasks', false, false, ListTasksRequest, ListTasksResponse),
   getTask: method('/tessera.v1.Control/GetTask', false, false, GetTaskRequest, GetTaskResponse),
   getTaskStats: method('/tessera.v1.Control/GetTaskStats', false, false, GetTaskStatsRequest, GetTaskStatsResponse),

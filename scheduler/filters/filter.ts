@@ -51,9 +51,13 @@ function meetsConstraints(record: NodeRecord, { constraints }: Requirements): bo
   return constraints !== undefined && satisfiesConstraints(record.node, constraints);
 }
 
-function hasVolumes(record: NodeRecord, { volumes, clusterVolumes }: Requirements): boolean {
-  if (clusterVolumes.length > 0 && record.volumes.missing(record.id, clusterVolumes) !== undefined)
-    return false;
+function hasVolumes(record: NodeRecord, needed: Requirements): boolean {
+  const { volumes, clusterVolumes, volumeDisks } = needed;
+  if (clusterVolumes.length > 0) {
+    if (record.volumes.missing(record.id, clusterVolumes) !== undefined) return false;
+    if (record.volumes.lackOfSpace(record.node, clusterVolumes, volumeDisks) !== undefined)
+      return false;
+  }
   if (volumes.length === 0) return true;
   const has = record.node.description?.volumes ?? [];
   return volumes.every((name) => has.includes(name));
@@ -112,7 +116,8 @@ export function hasCapacity(
 
 /** Static filters for a task, ignoring other tasks on the node. */
 export function acceptsTask(node: Node, task: Task): boolean {
-  return isEligible(newNodeRecord(node), requirementsOf(task));
+  // Whether its volumes exist already is not known here.
+  return isEligible(newNodeRecord(node), { ...requirementsOf(task), volumeDisks: new Map() });
 }
 
 /**
@@ -174,6 +179,8 @@ function volumeConflict({ id, node, volumes }: NodeRecord, needed: Requirements)
   const name = volumes.missing(id, needed.clusterVolumes);
   if (name !== undefined)
     return `node(s) lacked volume ${name}, which ${volumes.get(name)?.state ?? 'is elsewhere'}`;
+  const lack = volumes.lackOfSpace(node, needed.clusterVolumes, needed.volumeDisks);
+  if (lack !== undefined) return lack;
   const has = node.description?.volumes ?? [];
   return `node(s) lacked volume ${needed.volumes.find((one) => !has.includes(one)) ?? ''}`;
 }

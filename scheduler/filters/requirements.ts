@@ -7,8 +7,8 @@ import {
   hasContentMounts,
   payloadVariablesOf,
 } from '#proto';
-import { clusterVolumesOf } from '#spec/template/task-templates';
-import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration } from '#proto';
+import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
+import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration, VolumeDisk } from '#proto';
 import { knownConstraints } from './constraint.ts';
 import { architectureName } from '#spec/placement/constraint';
 import type { Constraint } from '#spec/placement/constraint';
@@ -28,6 +28,8 @@ export interface Requirements {
   readonly volumes: readonly string[];
   /** Cluster volumes: the task runs on the node that has their data. */
   readonly clusterVolumes: readonly string[];
+  /** The disks that its mounts ask for, by the names of their volumes. */
+  readonly volumeDisks: ReadonlyMap<string, VolumeDisk>;
   /** Containers that the node must explicitly allow: privileged ones, devices. */
   readonly hostAccessContainers: ReturnType<typeof askingContainers>;
   /** The minimum store version that the agent must report: older agents would ignore part of the task's spec. */
@@ -55,6 +57,7 @@ export function requirementsOf(task: Task): Requirements {
     ports: wantedHostPorts(task),
     volumes: existingVolumes(task),
     clusterVolumes: clusterVolumesOf(task),
+    volumeDisks: mountDisksOf(task),
     hostAccessContainers: askingContainers(task.spec),
     agentVersion: Math.max(agentVersionFor(task), agentVersionForNames(task)),
     perNodeMax: placement?.replicasMaxPerNode ?? 0,

@@ -13,13 +13,16 @@ import {
   TaskStateNames,
   UpdateState,
   UpdateStateNames,
+  VolumeOperationKindNames,
   VolumeSpec,
   WatchEventKind,
+  compactTime,
   mainContainer,
   replicasOf,
   toJson,
 } from '#proto';
 import { canaryText } from '../service/canary-text.ts';
+import { failoverText } from '../volume-text.ts';
 import { wholeAutoscaleText } from '../service/syntax/autoscale.ts';
 import type {
   Alert,
@@ -126,7 +129,16 @@ function serviceView(service: Service): View {
   };
 }
 
-function volumeView({ id, spec, nodeId, move, lastBackup }: Volume): View {
+function volumeView(volume: Volume): View {
+  const { id, spec, nodeId, move, lastBackup, disk, operation, standby, failover } = volume;
+  const errors = [
+    move,
+    operation,
+    volume.failedOperation,
+    lastBackup,
+    standby,
+    volume.lastSnapshot,
+  ];
   const backupAt = lastBackup?.atMs ?? 0;
   return {
     id,
@@ -134,7 +146,12 @@ function volumeView({ id, spec, nodeId, move, lastBackup }: Volume): View {
     fields: {
       node: nodeId,
       'moving-to': move?.nodeId ?? '',
-      error: move?.error || (lastBackup?.error ?? ''),
+      error: errors.find((one) => one?.error)?.error ?? '',
+      size: disk === undefined ? '' : String(disk.sizeBytes),
+      operation: operation === undefined ? '' : word(VolumeOperationKindNames, operation.kind),
+      standby: standby?.nodeId ?? '',
+      failover:
+        failover === undefined ? '' : `${compactTime(failover.atMs)}: ${failoverText(volume)}`,
       // oxlint-disable-next-line no-restricted-globals -- It converts a time, and reads no clock.
       backup: backupAt === 0 ? '' : new Date(backupAt).toISOString(),
     },

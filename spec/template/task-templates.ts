@@ -4,6 +4,8 @@
  */
 import { ClusterError, messageOf } from '#lib';
 import { parseTemplate } from './index.ts';
+import { diskOf } from '#proto';
+import type { VolumeDisk, VolumeStorage } from '#proto';
 import type { TemplateFunctions } from './index.ts';
 import { Platform, clusterMountsOf } from '#proto';
 import type { ContainerSpec, Mount, TaskSpec, Task } from '#proto';
@@ -225,4 +227,25 @@ export function clusterVolumesOf(task: Named): readonly string[] {
   const { serviceId, serviceName, labels, slot } = task;
   const facts = { ...sampleFacts(serviceName, labels), serviceId, slot };
   return [...new Set(mounts.map(({ source }) => fillText(source, '--mount source', facts)))];
+}
+
+const noStorage: ReadonlyMap<string, never> = new Map<string, never>();
+
+/** The settings that its mounts give to cluster volumes, by their names. */
+export function mountStorageOf(task: Named): ReadonlyMap<string, VolumeStorage> {
+  const mounts = clusterMountsOf(task.spec);
+  if (mounts.every(({ storage }) => storage === undefined)) return noStorage;
+  const { serviceId, serviceName, labels, slot } = task;
+  const facts = { ...sampleFacts(serviceName, labels), serviceId, slot };
+  return new Map(
+    mounts.flatMap(({ source, storage }) =>
+      storage === undefined ? [] : [[fillText(source, '--mount source', facts), storage] as const],
+    ),
+  );
+}
+
+export function mountDisksOf(task: Named): ReadonlyMap<string, VolumeDisk> {
+  const all = mountStorageOf(task);
+  if (all.size === 0) return noStorage;
+  return new Map([...all].map(([name, storage]) => [name, diskOf(storage)]));
 }

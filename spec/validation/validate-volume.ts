@@ -1,8 +1,10 @@
+import { humanMemory } from '#lib';
 import { VolumeSpec } from '#proto';
-import type { VolumeBackupPolicy } from '#proto';
+import type { VolumeBackupPolicy, VolumeStorage } from '#proto';
 import { parseStoreUrl } from './store-url.ts';
 import { invalid, quoted, requireDuration, requireRange } from './invalid.ts';
 import { limits } from '../limits.ts';
+import { roundedSize, snapshotKeepMax } from '../volume-storage.ts';
 import { validateLabels } from './validate-labels.ts';
 import { requireUnredacted } from './unredacted.ts';
 
@@ -56,6 +58,35 @@ function validateBackup({ periodMs, keep, directory, url }: VolumeBackupPolicy):
     throw invalid(field, `--backup-to ${quoted(directory)}: use NODE:/PATH`);
 }
 
+/** btrfs needs about 100 MiB for itself. ext4, which most hosts have, has no larger files than 16 TiB. */
+const sizeBytesMin = 256 * 2 ** 20;
+const sizeBytesMax = 2 ** 44 - 2 ** 20;
+const snapshotPeriodMsMin = 60_000;
+const standbyPeriodMsMin = 1_000;
+
+export function validateStorage(field: string, storage: VolumeStorage): void {
+  const { sizeBytes, filesystem, snapshotPeriodMs, snapshotKeep, standbyPeriodMs } = storage;
+  if (sizeBytes < sizeBytesMin || sizeBytes > sizeBytesMax || sizeBytes !== roundedSize(sizeBytes))
+    throw invalid(field, `--size ${humanMemory(sizeBytes)}: use whole MiB, from 256M to below 16T`);
+  if (!['', 'btrfs', 'ext4'].includes(filesystem))
+    throw invalid(field, `--filesystem ${quoted(filesystem)}: use btrfs or ext4`);
+  if (filesystem === 'ext4' && snapshotPeriodMs + standbyPeriodMs > 0)
+    throw invalid(field, 'ext4 has no snapshots: --snapshot-every and --standby-every need btrfs');
+  const { durationMsMax } = limits;
+  if (snapshotPeriodMs !== 0) {
+    requireDuration(
+      field,
+      '--snapshot-every',
+      snapshotPeriodMs,
+      snapshotPeriodMsMin,
+      durationMsMax,
+    );
+    requireRange(field, '--snapshot-keep', snapshotKeep, 1, snapshotKeepMax);
+  }
+  if (standbyPeriodMs !== 0)
+    requireDuration(field, '--standby-every', standbyPeriodMs, standbyPeriodMsMin, durationMsMax);
+}
+
 /** INVALID_SPEC for the first invalid field. */
 export function checkedVolumeSpec(spec: VolumeSpec | undefined): VolumeSpec {
   const given = VolumeSpec.create(spec);
@@ -75,6 +106,11 @@ export function checkedVolumeSpec(spec: VolumeSpec | undefined): VolumeSpec {
     if (Object.keys(options).length > 0)
       throw invalid('spec.backup', '--backup-every cannot be combined with --opt');
     validateBackup(given.backup);
+  }
+  if (given.storage !== undefined) {
+    if (Object.keys(options).length > 0)
+      throw invalid('spec.storage', '--size cannot be combined with --opt');
+    validateStorage('spec.storage', given.storage);
   }
   return { ...given, driver };
 }

@@ -66,11 +66,15 @@ export async function copy(
   epoch: number,
   mode: VolumeSendMode,
   tap?: Tap,
+  more: Partial<WorkReceiveVolume & Pick<WorkSendVolume, 'snapshot'>> = {},
 ): Promise<number> {
   const streamId = 'stream1';
-  const receive = WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode, streamId });
+  const receive = WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode, streamId, ...more });
   const base = await to.prepare(receive);
-  const send = WorkSendVolume.encode(WorkSendVolume.create({ volumeId, epoch, mode, base }));
+  const { snapshot = '' } = more;
+  const send = WorkSendVolume.encode(
+    WorkSendVolume.create({ volumeId, epoch, mode, base, snapshot }),
+  );
   const sockets = await socketPair();
   let bytes = 0;
   const endOf = (side: 'sender' | 'receiver'): NodeStream => {

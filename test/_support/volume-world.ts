@@ -2,10 +2,13 @@
 import { ClusterError, seededRandom, silentLogger, silentMetrics, sleep } from '#lib';
 import type { Random } from '#lib';
 import { ContainerSpec, Mount, MountKind, NodeState, TaskSpec, TaskState } from '#proto';
-import { VolumeSendMode, WorkReceiveVolume, WorkSendVolume } from '#proto';
+import { VolumeSendMode } from '#proto';
 import type { Task, Volume, WorkRemoveVolume } from '#proto';
+import { performSized } from '#agent/requests/sized-volumes';
 import { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
 import { storeVersion } from '#manager/store/stored-versions';
+import type { SizedAction } from '#manager/volumes/node-requests';
+import { requestsOf } from '#manager/volumes/transfers';
 import type { VolumeTransfer, VolumeTransfers } from '#manager/volumes/transfers';
 import { VolumeMover } from '#manager/volumes/volume-mover';
 import type { ProposalFate } from './faulty-replicator.ts';
@@ -127,9 +130,9 @@ export class VolumeWorld implements VolumeTransfers {
     const { volumeId, fromNodeId, toNodeId, epoch, mode } = transfer;
     this.copies++;
     const [from, to] = [this.#host(fromNodeId), this.#host(toNodeId)];
-    const request = WorkReceiveVolume.create({ volumeId, epoch: epoch + 1, mode });
+    const [send, request] = requestsOf(transfer);
     await this.#step();
-    await to.prepare(request);
+    const base = await to.prepare(request);
     await this.#step();
     if (mode === VolumeSendMode.FINAL) {
       await from.close(volumeId, epoch);
@@ -139,9 +142,21 @@ export class VolumeWorld implements VolumeTransfers {
     await this.#step();
     const obstacle = this.obstacle(transfer);
     if (obstacle !== undefined) throw obstacle;
-    await to.receive(request, from.send(WorkSendVolume.create({ volumeId, epoch, mode })));
+    await to.receive(request, from.send({ ...send, base }));
     await this.#step();
     return 1;
+  }
+
+  async sized(
+    nodeId: string,
+    action: SizedAction,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    await this.#step();
+    const source = { volumes: this.#host(nodeId), currentTasks: () => [] };
+    const ids = await performSized({ action }, source, signal);
+    await this.#step();
+    return ids;
   }
 
   pull(): Promise<void> {

@@ -76,7 +76,7 @@ export async function findMissingTools(): Promise<readonly string[]> {
 const locations = new Map<string, string>();
 
 /** Searches the PATH used for the agent's own commands. */
-async function isInstalled(name: string): Promise<boolean> {
+export async function isInstalled(name: string): Promise<boolean> {
   const folders = toolEnvironment.PATH.split(':');
   const last = locations.get(name);
   for (const folder of last === undefined ? folders : [last, ...folders])
@@ -125,8 +125,9 @@ async function diskOf(path: string): Promise<Disk | undefined> {
 }
 
 const volumeDisksMax = 64;
-/** Network file systems are left out, since reading them can hang. */
-const localMount = /^\S+ (\S+) (?:ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|tmpfs) /gm;
+/** Network file systems are left out, since reading them can hang. So are volumes with a size, which have their own alert. */
+const localMount =
+  /^(?!\/dev\/loop\d+ \S+\.mount )\S+ (\S+) (?:ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|tmpfs) /gm;
 
 async function volumeDisks(options: HostFactsOptions): Promise<readonly Disk[]> {
   const root = await realpath(options.volumesDirectory).catch(() => undefined);

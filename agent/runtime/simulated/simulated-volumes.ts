@@ -1,5 +1,6 @@
 import { ClusterError } from '#lib';
-import { CopyPhase, HeldCopy, VolumeReport, VolumeSendMode, backupName } from '#proto';
+import { CopyPhase, HeldCopy, TakeSnapshots, VolumeReport, VolumeSendMode } from '#proto';
+import { backupName, deploymentSnapshotsKept, hasSnapshots, timedSnapshotId } from '#proto';
 import type {
   TaskVolume,
   WorkReceiveVolume,
@@ -22,11 +23,8 @@ import {
   requireCurrent,
 } from '../../volumes/volume-state.ts';
 import type { VolumeState } from '../../volumes/volume-state.ts';
-
-interface Held {
-  readonly state: VolumeState;
-  readonly data: string;
-}
+import { SimulatedDisks, holdersOf } from './simulated-disks.ts';
+import type { Held } from './simulated-disks.ts';
 
 const directory = '/volumes/.cluster';
 
@@ -42,6 +40,26 @@ export class SimulatedVolumes implements ClusterVolumes {
   readonly pausedPids = new Set<number>();
   /** By path. */
   readonly backups = new Map<string, string>();
+  /** What volumes with a size may reserve, and their file systems. */
+  diskBytes = 2 ** 40;
+  filesystems: readonly string[] = ['btrfs', 'ext4'];
+  readonly sized = new SimulatedDisks({
+    get: (volumeId) => this.#held.get(volumeId),
+    require: (volumeId) => this.#require(volumeId),
+    set: (volumeId, held) => {
+      this.#held.set(volumeId, held);
+      this.#onChange?.();
+    },
+    setAside: (volumeId, held) => this.#setAside(volumeId, held),
+    requireRoom: (sizeBytes) => this.#requireRoom(sizeBytes),
+    changed: () => this.#onChange?.(),
+  });
+  #restoreCount = 0;
+
+  /** The data of the volume's snapshots, by their ids. */
+  snapshots(volumeId: string): Readonly<Record<string, string>> {
+    return this.#held.get(volumeId)?.snapshots ?? {};
+  }
 
   state(volumeId: string): VolumeState | undefined {
     return this.#held.get(volumeId)?.state;
@@ -79,15 +97,45 @@ export class SimulatedVolumes implements ClusterVolumes {
   }
 
   report(): Promise<VolumeReport> {
-    const current = [...this.#held].map(([volumeId, { state }]) =>
-      HeldCopy.create({ volumeId, epoch: state.epoch, phase: copyPhases[state.phase] }),
-    );
+    const current = [...this.#held].map(([volumeId, held]) => {
+      const { state, disk, data } = held;
+      const sized = disk && { disk, usedBytes: data.length, holders: holdersOf(held) };
+      return HeldCopy.create({
+        volumeId,
+        epoch: state.epoch,
+        phase: copyPhases[state.phase],
+        ...sized,
+      });
+    });
     const aside = [...this.#aside].flatMap(([volumeId, all]) =>
       all.map(({ state: { epoch } }) =>
         HeldCopy.create({ volumeId, epoch, phase: CopyPhase.SET_ASIDE, folder: `_data.${epoch}` }),
       ),
     );
-    return Promise.resolve(VolumeReport.create({ directory, copies: [...current, ...aside] }));
+    const copies = [...current, ...aside, ...this.sized.report()];
+    const { filesystems } = this;
+    const freeBytes = this.#freeBytes();
+    return Promise.resolve(VolumeReport.create({ directory, copies, filesystems, freeBytes }));
+  }
+
+  #freeBytes(): number {
+    const all = [
+      ...this.#held.values(),
+      ...[...this.#aside.values()].flat(),
+      ...this.sized.standbys.values(),
+    ];
+    return Math.max(
+      0,
+      all.reduce((free, { disk }) => free - (disk?.sizeBytes ?? 0), this.diskBytes),
+    );
+  }
+
+  #requireRoom(sizeBytes: number): void {
+    if (sizeBytes > this.#freeBytes())
+      throw new ClusterError(
+        'DISK_FULL',
+        "the volume needs more of the node's disk than it can spare",
+      );
   }
 
   onChange(listener: () => void): void {
@@ -103,9 +151,17 @@ export class SimulatedVolumes implements ClusterVolumes {
     if (Object.keys(options).length > 0) this.mounted.add(volumeId);
     else {
       const state = opened(this.state(volumeId), volume);
-      if (isCreating(this.state(volumeId), volume)) this.#setAside(volumeId);
+      const isNew = isCreating(this.state(volumeId), volume);
+      if (isNew) this.#setAside(volumeId);
       else this.#require(volumeId);
-      this.#change(volumeId, () => state);
+      if (isNew) this.#requireRoom(volume.disk?.sizeBytes ?? 0);
+      this.#change(volumeId, () => state, isNew ? { disk: volume.disk } : {});
+      const request = {
+        volumes: [volume],
+        snapshot: volume.snapshot,
+        keep: deploymentSnapshotsKept,
+      };
+      if (volume.snapshot !== '') await this.sized.takeSnapshots(TakeSnapshots.create(request));
     }
     return Promise.resolve(`${directory}/${volumeId}/_data`);
   }
@@ -121,30 +177,39 @@ export class SimulatedVolumes implements ClusterVolumes {
     return Promise.resolve();
   }
 
-  async *send({ volumeId, sinceEpoch }: WorkSendVolume): AsyncGenerator<Uint8Array> {
+  async *send(request: WorkSendVolume): AsyncGenerator<Uint8Array> {
+    const { volumeId, sinceEpoch, base } = request;
+    if (base === 'btrfs:') return yield Buffer.from(this.sized.send(request));
     requireCurrent(this.state(volumeId), sinceEpoch);
     yield await Promise.resolve(Buffer.from(this.#require(volumeId).data));
   }
 
-  async prepare({ volumeId, epoch, mode }: WorkReceiveVolume): Promise<string> {
+  async prepare(request: WorkReceiveVolume): Promise<string> {
+    const { volumeId, epoch, mode, disk } = request;
     if (mode === VolumeSendMode.ARCHIVE) return '';
+    if (hasSnapshots(request)) return this.sized.prepare(request);
     const state = receiving(this.state(volumeId), epoch);
     if (isInTheWay(this.state(volumeId), epoch)) this.#setAside(volumeId);
-    this.#change(volumeId, () => state);
+    this.#change(volumeId, () => state, { disk });
     return Promise.resolve(this.state(volumeId)?.copy ?? '');
   }
 
-  async receive(
-    { volumeId, epoch, mode, keepsData }: WorkReceiveVolume,
-    chunks: AsyncIterable<Uint8Array>,
-  ): Promise<void> {
+  async receive(request: WorkReceiveVolume, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const { volumeId, epoch, mode, keepsData, disk } = request;
     const data = await textOf(chunks);
     const isArchive = mode === VolumeSendMode.ARCHIVE;
+    if (!isArchive && hasSnapshots(request)) return this.sized.receive(request, data);
     const state = isArchive ? receiving(this.state(volumeId), epoch) : this.state(volumeId);
     if (state?.phase !== 'receiving' || state.epoch !== epoch)
       throw new Error('the volume is not prepared for a copy');
     if (keepsData) this.#setAside(volumeId);
-    this.#change(volumeId, () => received(state, 'copy', mode !== VolumeSendMode.AHEAD));
+    const before = this.#held.get(volumeId);
+    const replaced = timedSnapshotId(++this.#restoreCount, 'restore', 'before-restore');
+    const kept =
+      before !== undefined && hasSnapshots(before)
+        ? { snapshots: { ...before.snapshots, [replaced]: before.data } }
+        : { disk };
+    this.#change(volumeId, () => received(state, 'copy', mode !== VolumeSendMode.AHEAD), kept);
     this.write(volumeId, data);
   }
 
@@ -153,6 +218,7 @@ export class SimulatedVolumes implements ClusterVolumes {
     if (!isRemovable(this.state(volumeId), request)) return;
     this.#held.delete(volumeId);
     if (!isLeftover) this.#aside.delete(volumeId);
+    if (!isLeftover) this.sized.standbys.delete(volumeId);
     this.#onChange?.();
     return Promise.resolve();
   }
@@ -177,9 +243,13 @@ export class SimulatedVolumes implements ClusterVolumes {
     yield Buffer.from(data);
   }
 
-  #change(volumeId: string, next: (state: VolumeState | undefined) => VolumeState): void {
+  #change(
+    volumeId: string,
+    next: (state: VolumeState | undefined) => VolumeState,
+    more: Partial<Held> = {},
+  ): void {
     const held = this.#held.get(volumeId);
-    this.#held.set(volumeId, { data: held?.data ?? '', state: next(held?.state) });
+    this.#held.set(volumeId, { data: '', ...held, ...more, state: next(held?.state) });
     this.#onChange?.();
   }
 
@@ -189,9 +259,9 @@ export class SimulatedVolumes implements ClusterVolumes {
     return held;
   }
 
-  #setAside(volumeId: string): void {
-    const held = this.#held.get(volumeId);
-    this.#held.delete(volumeId);
+  #setAside(volumeId: string, other?: Held): void {
+    const held = other ?? this.#held.get(volumeId);
+    if (other === undefined) this.#held.delete(volumeId);
     if (held !== undefined && held.data !== '')
       this.#aside.set(volumeId, [...(this.#aside.get(volumeId) ?? []), held]);
   }

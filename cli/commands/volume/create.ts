@@ -5,8 +5,13 @@ import { addExamples, collect, flagOf } from '../../flags/shared-flags.ts';
 import { addBackupFlags } from '../../volume/backup-flags.ts';
 import { backupPolicy } from '#spec/backup-policy';
 import type { BackupOptions } from '#spec/backup-policy';
+import { volumeStorage } from '#spec/volume-storage';
+import type { StorageOptions } from '#spec/volume-storage';
+import { addStorageFlags } from '../../volume/storage-flags.ts';
+import { storageWarnings } from '../../volume/volumes.ts';
+import { warner } from '../../cli.ts';
 
-interface Options extends BackupOptions {
+interface Options extends BackupOptions, StorageOptions {
   readonly driver?: string;
   readonly label?: readonly string[];
   readonly opt?: readonly string[];
@@ -32,9 +37,15 @@ export const command: CommandModule = {
         '--shared',
         'several writers are safe: allow start-first updates, and do not warn about replicas',
       );
+    addStorageFlags(
+      command,
+      'reserve this much for a file system of its own, e.g. 20G (default: a folder without a limit)',
+    );
     addBackupFlags(command);
     addExamples(command, [
       'tsctl volume create db',
+      'tsctl volume create --size 20G db',
+      'tsctl volume create --size 20G --snapshot-every 1h --standby-every 10s db',
       'tsctl volume create --shared uploads',
       'tsctl volume create --backup-every 24h --backup-to host1:/srv/backups db',
       'tsctl volume create -o type=nfs -o o=addr=192.168.1.5 -o device=:/media media',
@@ -49,10 +60,12 @@ export const command: CommandModule = {
         labels: pairs('--label', options.label),
         options: pairs('--opt', options.opt),
         isShared: options.shared === true,
+        storage: volumeStorage(options, undefined, flagOf),
         backup: backupPolicy(options, undefined, flagOf),
       });
       const connection = await cli.connect();
-      await connection.call(ControlService.createVolume, { spec });
+      const { volume } = await connection.call(ControlService.createVolume, { spec });
+      (await storageWarnings(connection, volume)).forEach(warner(cli));
       cli.terminal.out(`${name}\n`);
     });
   },

@@ -1,4 +1,4 @@
-import { ControlService, CopyPhase, Volume } from '#proto';
+import { ControlService, CopyPhase, Volume, diskOf } from '#proto';
 import type { HeldCopy, Node, VolumeBackupPolicy, VolumeCopy } from '#proto';
 import { listNodes, nameOf } from '#client/lists';
 import { humanBytes } from '#lib';
@@ -7,6 +7,7 @@ import { addExamples } from '../../flags/shared-flags.ts';
 import { addFormatFlag } from '../../output/format.ts';
 import { forEach, inspectAll } from '../../output/inspect.ts';
 import { shortDuration } from '#spec/units';
+import { failoverText, operationText, standbyText, usageOf, usageText } from '#spec/volume-text';
 import { missingFolder, moveText, placeOf, printable } from '../../volume/volumes.ts';
 
 interface Options {
@@ -39,7 +40,8 @@ export const command: CommandModule = {
       const nodes = await listNodes(connection);
       await forEach(cli, refs, async (ref) => {
         const { volume, services } = await connection.call(ControlService.getVolume, { ref });
-        if (volume !== undefined) cli.terminal.out(pretty(volume, services, nodes));
+        if (volume !== undefined)
+          cli.terminal.out(pretty(volume, services, nodes, cli.clock.now()));
       });
     });
   },
@@ -65,6 +67,10 @@ function describeCopies(volume: Volume, nodes: readonly Node[]): readonly string
     const describe = ({ epoch, phase, folder }: HeldCopy): readonly string[] => {
       const path = `${host}:${report.directory}/${volume.id}/${folder || '_data'}`;
       if (phase === CopyPhase.SET_ASIDE) return [`${path}, ${keptText}`];
+      if (phase === CopyPhase.STANDBY)
+        return isInUse || id === volume.standby?.nodeId || epoch === 0
+          ? []
+          : [`${path}, a former standby copy`];
       if (isInUse) return [];
       if (phase === CopyPhase.RECEIVING) return [`${path}, incomplete`];
       const copy = recorded.find((one) => one.epoch === epoch);
@@ -74,7 +80,12 @@ function describeCopies(volume: Volume, nodes: readonly Node[]): readonly string
   });
 }
 
-function pretty(volume: Volume, services: readonly string[], nodes: readonly Node[]): string {
+function pretty(
+  volume: Volume,
+  services: readonly string[],
+  nodes: readonly Node[],
+  nowMs: number,
+): string {
   const { id, spec, meta, search, lastBackup } = volume;
   const hostnames = new Map(nodes.map((node) => [node.id, node.description?.hostname || node.id]));
   const pairs = (map: Readonly<Record<string, string>> = {}): string =>
@@ -94,6 +105,7 @@ function pretty(volume: Volume, services: readonly string[], nodes: readonly Nod
     ['Shared', spec?.isShared === true ? 'yes' : ''],
     ['Node', search === undefined ? placeOf(volume, hostnames) : unlocated],
     ['Data', missing && `missing: mount its disk, put ${missing} back, or see 'tsctl why SERVICE'`],
+    ...storageLines(volume, nodes, hostnames, nowMs),
     ['Move', moveText(volume, hostnames)],
     ['Old copies', describeCopies(volume, nodes).join(`\n${' '.repeat(labelWidth)}`)],
     ['Backups', scheduleText(spec?.backup, hostnames)],
@@ -104,6 +116,46 @@ function pretty(volume: Volume, services: readonly string[], nodes: readonly Nod
   ];
   const shown = lines.filter(([, value]) => value !== '');
   return `${shown.map(([name, value]) => `${`${name}:`.padEnd(labelWidth)}${value}`).join('\n')}\n\n`;
+}
+
+function storageLines(
+  volume: Volume,
+  nodes: readonly Node[],
+  hostnames: ReadonlyMap<string, string>,
+  nowMs: number,
+): readonly (readonly [string, string])[] {
+  const { spec, disk, standby, lastSnapshot, failover } = volume;
+  const { snapshotPeriodMs = 0, snapshotKeep, standbyPeriodMs = 0 } = spec?.storage ?? {};
+  const usage = usageText(
+    usageOf(
+      volume,
+      nodes.find(({ id }) => id === volume.nodeId),
+    ),
+  );
+  const filesystem = (disk ?? diskOf(spec?.storage))?.filesystem;
+  const snapshots = [
+    filesystem === 'btrfs' && !spec?.storage?.skipsDeploymentSnapshots && 'before deployments',
+    snapshotPeriodMs > 0 &&
+      `every ${shortDuration(snapshotPeriodMs)} (the newest ${snapshotKeep} are kept)`,
+  ].filter((text) => text !== false);
+  const copy = standbyText(volume, nowMs, (id) => hostnames.get(id) ?? id);
+  const failing = (error = ''): string => error && `; last error: ${error}`;
+  return [
+    ['Size', usage && `${usage}, ${filesystem}`],
+    ['Operation', operationText(volume)],
+    [
+      'Snapshots',
+      `${snapshots.join(', ')}${snapshotPeriodMs > 0 ? failing(lastSnapshot?.error) : ''}`,
+    ],
+    [
+      'Standby',
+      copy && `${copy}, updated every ${shortDuration(standbyPeriodMs)}${failing(standby?.error)}`,
+    ],
+    [
+      'Failover',
+      failover ? `${new Date(failover.atMs).toISOString()}: ${failoverText(volume)}` : '',
+    ],
+  ];
 }
 
 function scheduleText(

@@ -7,6 +7,7 @@ import { addListFlags, collect } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';
 import type { ListOptions } from '../../output/list.ts';
 import { ago } from '#spec/units';
+import { operationNames, standbyText, usageOf, usageText } from '#spec/volume-text';
 import {
   hostnamesIn,
   lastBackupOf,
@@ -75,11 +76,21 @@ export const command: CommandModule = {
       const nowMs = cli.clock.now();
       // Last and only if needed, because scripts read the other columns by position.
       const hasBackups = volumes.some(({ spec }) => spec?.backup !== undefined);
+      const hasSizes = volumes.some(({ spec, disk }) => (disk ?? spec?.storage) !== undefined);
+      const hasStandbys = volumes.some(({ spec }) => Boolean(spec?.storage?.standbyPeriodMs));
+      const byId = new Map(nodes.map((node) => [node.id, node]));
+      const size = ({ volume }: Listed): string =>
+        usageText(usageOf(volume, byId.get(volume.nodeId)));
+      const standby = ({ volume }: Listed): string =>
+        standbyText(volume, nowMs, (id) => hostnames.get(id) ?? id);
       const hasLocal = local.length > 0;
       const hostsOf = ({ nodeIds }: Listed): readonly string[] =>
         nodeIds.map((id) => hostnames.get(id) ?? id).toSorted();
       const name = ({ volume }: Listed): string => nameOf(volume);
       const place = (volume: Volume): string => {
+        const { operation } = volume;
+        if (!isForScript && operation !== undefined)
+          return `${placeOf(volume, hostnames)} (${operationNames[operation.kind]})`;
         const isMarked = !isForScript && missingFolder(volume, nodes) !== '';
         return `${placeOf(volume, hostnames)}${isMarked ? ' (data missing)' : ''}`;
       };
@@ -96,6 +107,8 @@ export const command: CommandModule = {
           'CREATED',
           ...(hasBackups ? ['LAST BACKUP'] : []),
           ...(hasLocal ? ['SCOPE'] : []),
+          ...(hasSizes ? ['SIZE'] : []),
+          ...(hasStandbys ? ['STANDBY'] : []),
         ],
         items: filtered(all, options.filter, {
           name: (one, value) => name(one).includes(value),
@@ -112,6 +125,8 @@ export const command: CommandModule = {
             : [place(one.volume), ago(nowMs, one.volume.meta?.createdAtMs ?? 0)]),
           ...(hasBackups ? [lastBackup(one.volume)] : []),
           ...(hasLocal ? [one.scope] : []),
+          ...(hasSizes ? [size(one)] : []),
+          ...(hasStandbys ? [standby(one)] : []),
         ],
         id: name,
         name,
@@ -123,6 +138,8 @@ export const command: CommandModule = {
           Name: name,
           // Available even when their columns are hidden.
           LastBackup: ({ volume }) => lastBackupOf(volume, nowMs),
+          Size: size,
+          Standby: standby,
           Scope: ({ scope }) => scope,
           Labels: ({ volume }) => new Map(Object.entries(volume.spec?.labels ?? {})),
         },

@@ -1,16 +1,13 @@
-import { ClusterError, UsageError, sleep } from '#lib';
-import type { Ms } from '#lib';
+import { ClusterError, UsageError } from '#lib';
 import { ControlService } from '#proto';
 import type { Volume } from '#proto';
 import type { Cli } from '../../cli.ts';
 import type { Connection } from '#client/connection';
-import { isLost, isTransient, reconnectMax } from '#client/reconnect';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
+import { followVolume } from '../../volume/follow-volume.ts';
 import { hostnamesOf } from '../../volume/volumes.ts';
 import { nameOf } from '#client/lists';
-
-const pollMs: Ms = 500;
 
 interface Options {
   readonly cancel?: boolean;
@@ -49,29 +46,11 @@ async function follow(cli: Cli, connection: Connection, begun: Volume): Promise<
   const name = nameOf(begun);
   const { nodeId: target = '', startedAtMs } = begun.move ?? {};
   const hostnames = await hostnamesOf(connection);
-  let volume = begun;
-  let shown = '';
-  try {
-    for (let failures = 0; volume.move !== undefined && volume.move.startedAtMs === startedAtMs; ) {
-      const { error } = volume.move;
-      if (error !== '' && error !== shown) cli.terminal.err(`tsctl: warning: retrying: ${error}\n`);
-      shown = error;
-      await sleep(cli.clock, pollMs, cli.signal);
-      try {
-        volume =
-          (await connection.call(ControlService.getVolume, { ref: begun.id })).volume ?? volume;
-        failures = 0;
-      } catch (failure) {
-        // The next leader continues the move.
-        if (!(isTransient(failure) || isLost(failure)) || ++failures > reconnectMax) throw failure;
-      }
-    }
-  } catch (error) {
-    cli.terminal.err(
-      `The move continues in the background: see 'tsctl volume inspect --pretty ${name}', or run 'tsctl volume move --cancel ${name}'.\n`,
-    );
-    throw error;
-  }
+  const volume = await followVolume(cli, connection, begun, {
+    isDone: ({ move }) => move === undefined || move.startedAtMs !== startedAtMs,
+    errorOf: ({ move }) => move?.error ?? '',
+    farewell: `The move continues in the background: see 'tsctl volume inspect --pretty ${name}', or run 'tsctl volume move --cancel ${name}'.`,
+  });
   if (volume.nodeId === target) return;
   const failed = volume.failedMoves.find(({ nodeId }) => nodeId === target);
   const [to, at] = [target, volume.nodeId].map((id) => hostnames.get(id) ?? 'no node');

@@ -138,7 +138,7 @@ export function planHandlers(
     fork.watch((commit) => events.push(...commit.events));
     const silent = { log: silentLogger, metrics: silentMetrics };
     const answer = await make(
-      { ...options, ...silent, random, store: fork },
+      { ...options, ...silent, random, store: fork, isDryRun: true },
       resolve,
       change,
       context,

@@ -1,5 +1,5 @@
 /** Stacks: deploy, roll back, stop, start, read, remove. */
-import { ClusterError } from '#lib';
+import { ClusterError, newId } from '#lib';
 import {
   DeployStackResponse,
   GetStackResponse,
@@ -26,6 +26,7 @@ import {
   hiddenValuesOf,
   manifestSecrets,
   emptyVolumeWarnings,
+  keptSizeWarnings,
   movedPortWarnings,
   renamedWarnings,
   requestRunState,
@@ -46,6 +47,15 @@ import { lostGuardWarnings } from '../../services/lost-guards.ts';
 import { serviceWarnings } from '../../services/service-warnings.ts';
 import { previousGood } from '../../stacks/restore-stack.ts';
 import { requestRemoval, rollBackStack } from '../../stacks/stack-requests.ts';
+import {
+  recordSnapshot,
+  requireNoRestore,
+  restoreStackData,
+  revisionForData,
+  snapshotAfter,
+} from '../../stacks/stack-snapshots.ts';
+import type { WriteTransaction } from '../../store/types.ts';
+import { requireKept, snapshotBefore } from './deployment-snapshots.ts';
 
 type StackHandlers = Pick<
   ControlHandlers,
@@ -97,6 +107,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
   const requestState = async (ref: string, state: StackRunState): Promise<Stack> => {
     const result = await store.update((tx) => {
       const stack = findStack(tx, ref);
+      requireNoRestore(tx, stack.name);
       requestRunState(tx, stack, state, clock.now());
       return stack.id;
     });
@@ -123,10 +134,18 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       signal.throwIfAborted();
       const deployment = { ...request, spec, found: digests, hasBaseline: true };
       let before: readonly Service[] = [];
+      const deploy = (tx: WriteTransaction, hasBaseline = deployment.hasBaseline) => {
+        requireNoRestore(tx, name);
+        return deployStack(tx, { ...deployment, hasBaseline }, { random, nowMs: clock.now() });
+      };
+      const snapshot = await snapshotBefore(options, name, (tx) => deploy(tx, false), signal);
       const write = () =>
         store.update((tx) => {
           before = servicesOfStack(tx, name);
-          return deployStack(tx, deployment, { random, nowMs: clock.now() });
+          const earlier = tx.byName('stack', name)?.revision ?? 0;
+          const deployed = deploy(tx);
+          recordSnapshot(tx, name, earlier, snapshot.taken);
+          return deployed;
         });
       const result = await write().catch((error: unknown) => {
         if (!isOversize(error)) throw error;
@@ -144,6 +163,8 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [
+          ...snapshot.warnings,
+          ...keptSizeWarnings(tx, spec),
           ...lostGuardWarnings(before, servicesOfStack(tx, name)),
           ...movedPortWarnings(before, spec),
           ...renamedWarnings(before, spec),
@@ -164,21 +185,42 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       return DeployStackResponse.create({ stack, changes, warnings });
     },
 
-    async rollbackStack(request) {
-      let warnings: readonly string[] = [];
+    async rollbackStack(given, { signal }) {
+      await store.readBarrier(signal);
+      const seen = store.view((tx) => findStack(tx, given.ref));
+      const { name } = seen;
+      const toRevision = store.view((tx) =>
+        given.restoresData ? revisionForData(tx, seen, given.toRevision) : given.toRevision,
+      );
+      // The snapshots are chosen for the revision that it has now.
+      const pinned = given.restoresData ? { revision: given.revision ?? seen.revision } : {};
+      const rollBack = (tx: WriteTransaction) => {
+        requireNoRestore(tx, name);
+        const request = { ...given, ref: seen.id, toRevision, ...pinned };
+        return rollBackStack(tx, request, { random, nowMs: clock.now() });
+      };
+      const restored = given.restoresData
+        ? (await store.fork().update(rollBack)).value.number
+        : undefined;
+      const data =
+        restored === undefined ? undefined : store.view((tx) => snapshotAfter(tx, seen, restored));
+      if (data !== undefined) await requireKept(options, data, signal);
+      const snapshot = data ? undefined : await snapshotBefore(options, name, rollBack, signal);
       const result = await store.update((tx) => {
-        const { name } = findStack(tx, request.ref);
         const before = servicesOfStack(tx, name);
-        const restored = rollBackStack(tx, request, { random, nowMs: clock.now() });
-        warnings = lostGuardWarnings(before, servicesOfStack(tx, name));
-        return restored;
+        const done = rollBack(tx);
+        recordSnapshot(tx, name, done.stack.revision, snapshot?.taken);
+        if (data !== undefined)
+          restoreStackData(tx, done.stack, data, { id: newId(random), startedAtMs: clock.now() });
+        return { ...done, warnings: lostGuardWarnings(before, servicesOfStack(tx, name)) };
       });
-      const { stack, number, changes } = result.value;
+      const { stack, number, changes, warnings } = result.value;
       log.info('stack rolled back by the user', { stack: stack.name, revision: number });
       return RollbackStackResponse.create({
         stack: committed(result, 'stack', stack.id),
         changes,
-        warnings,
+        warnings: [...warnings, ...((data ?? snapshot)?.warnings ?? [])],
+        volumes: (data?.volumes ?? []).map(({ id }) => committed(result, 'volume', id)),
       });
     },
 

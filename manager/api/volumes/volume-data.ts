@@ -22,6 +22,7 @@ import {
   restoredVolume,
 } from '../../volumes/index.ts';
 import { placeOnNode } from '../../volumes/backup-places.ts';
+import { diskObstacle } from '../../volumes/plan-operation.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findVolume } from '../../objects/refs.ts';
@@ -76,13 +77,16 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
     );
     await untilConnected(work, clock, [node, file?.node ?? node]);
     const nodes = store.view((tx) => [...tx.list('node')]);
-    const { epoch } = restoredVolume(volume, node, nodes, clock.now());
+    const { epoch, disk } = restoredVolume(volume, node, nodes, clock.now());
     const keepsData = !isRestoredInPlace(volume, node);
     if (keepsData) requireKeptSafe(volume, node);
+    const obstacle = disk && diskObstacle(node, disk, 0);
+    if (obstacle !== undefined) throw refused(obstacle);
     const request = WorkReceiveVolume.create({
       volumeId: volume.id,
       epoch,
       keepsData,
+      disk,
       mode: VolumeSendMode.ARCHIVE,
     });
     if (header.url === '') await transfers.receive(node.id, request, signal, () => chunks);

@@ -1,7 +1,12 @@
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { Node, Task, Volume } from '#proto';
 import type { ClusterView } from '#scheduler';
-import { isLost, isMountedAnywhere, volumeLocation } from '../../tasks/volume-location.ts';
+import {
+  isLost,
+  isMountedAnywhere,
+  spaceClaim,
+  volumeLocation,
+} from '../../tasks/volume-location.ts';
 
 type NodeOf = (id: string) => Node | undefined;
 
@@ -27,6 +32,7 @@ export class SimulatedVolumes {
     const name = volume.spec?.name ?? '';
     const isPinned = !this.#movesData || isLost(volume, this.#nodeOf);
     this.#view.volumes.set(name, isPinned ? volumeLocation(volume, this.#nodeOf) : undefined);
+    if (!volume.isRemoving) this.#view.volumes.claim(name, spaceClaim(volume));
     if (isMountedAnywhere(volume)) this.#anywhere.add(name);
     this.#shared.set(name.toLowerCase(), volume.spec?.isShared === true);
   }

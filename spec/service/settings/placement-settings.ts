@@ -34,7 +34,11 @@ const preemptionPolicies = {
   never: PreemptionPolicy.NEVER,
 };
 
-const lossActions = { wait: VolumeLossAction.WAIT, empty: VolumeLossAction.EMPTY };
+const lossActions = {
+  wait: VolumeLossAction.WAIT,
+  empty: VolumeLossAction.EMPTY,
+  standby: VolumeLossAction.STANDBY,
+};
 
 export const placementSettings: readonly Setting[] = [
   noAutoscaleSetting,

@@ -3,6 +3,7 @@ import { UsageError } from '#lib';
 import { parseBytes } from '../../scalars/bytes.ts';
 import { parseBoolean, parseFields } from '../../scalars/key-value.ts';
 import { parseChoice } from '../../scalars/choice.ts';
+import { volumeStorage } from '../../volume-storage.ts';
 
 const kinds = {
   bind: MountKind.BIND,
@@ -24,9 +25,13 @@ const longNames: Readonly<Record<string, string>> = {
   ro: 'readonly',
 };
 
+/** Those of `StorageOptions` that a mount can have, as `volume-NAME`. */
+const storageFields = ['size', 'filesystem', 'snapshot-every', 'snapshot-keep', 'standby-every'];
+
 const fields = [
   ...['type', 'source', 'target', 'readonly', 'shared', 'existing', 'volume-nocopy'],
   ...['volume-subpath', 'tmpfs-size', 'tmpfs-mode', 'medium'],
+  ...storageFields.map((name) => `volume-${name}`),
 ];
 
 /** Unsupported docker fields, with what to do instead. */
@@ -55,6 +60,7 @@ export const cleanSubpath = (path: string): string =>
 export function parseMount(flag: string, text: string): Mount {
   const wrong = (why: string): UsageError => new UsageError(`${flag} '${text}': ${why}`);
   let mount = Mount.create({ kind: MountKind.VOLUME });
+  const storage = new Map<string, string>();
   for (const [key, value] of parseFields(flag, text)) {
     const name = longNames[key] ?? key;
     if (name === 'readonly')
@@ -72,6 +78,7 @@ export function parseMount(flag: string, text: string): Mount {
     else if (name === 'source') mount = { ...mount, source: value };
     else if (name === 'target') mount = { ...mount, target: value };
     else if (name === 'volume-subpath') mount = { ...mount, subpath: cleanSubpath(value) };
+    else if (storageFields.some((one) => name === `volume-${one}`)) storage.set(name, value);
     else if (name === 'medium')
       mount = { ...mount, isInMemory: parseChoice(`${flag} medium`, value, media) };
     else if (name === 'tmpfs-size')
@@ -80,6 +87,17 @@ export function parseMount(flag: string, text: string): Mount {
       if (!/^[0-7]{1,4}$/.test(value)) throw wrong('tmpfs-mode must be octal, e.g. 1777');
       mount = { ...mount, tmpfsMode: Number.parseInt(value, 8) };
     } else throw wrong(`unknown field '${key}': use ${fields.join(', ')}`);
+  }
+  if (storage.size > 0) {
+    if (mount.kind !== MountKind.CLUSTER) throw wrong('volume-size requires type=cluster');
+    const [size, filesystem, snapshotEvery, snapshotKeep, standbyEvery] = storageFields.map((one) =>
+      storage.get(`volume-${one}`),
+    );
+    const options = { size, filesystem, snapshotEvery, snapshotKeep, standbyEvery };
+    mount = {
+      ...mount,
+      storage: volumeStorage(options, undefined, (one) => `${flag} volume-${one}`),
+    };
   }
   if (mount.target === '') throw wrong('target is missing');
   const isNamed = mount.kind !== MountKind.VOLUME && mount.kind !== MountKind.TMPFS;

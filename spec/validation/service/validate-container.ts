@@ -11,7 +11,7 @@ import { validateRuntimeOptions } from './validate-runtime-options.ts';
 import { validateScratch, validateSubpath } from './validate-task-mounts.ts';
 import { validateFiles } from '../validate-files.ts';
 import { limits } from '../../limits.ts';
-import { volumeNamePattern } from '../validate-volume.ts';
+import { validateStorage, volumeNamePattern } from '../validate-volume.ts';
 
 const containerNamePattern = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const capabilityPattern = /^(?:CAP_)?[A-Z][A-Z_]{1,40}$|^ALL$/;
@@ -52,6 +52,11 @@ function validateMount(at: string, mount: Mount): void {
         `invalid volume name ${quoted(mount.source)} in --mount: use letters, digits, _ . -` +
           ', at most 128 characters, or type=bind for a path',
       );
+  if (mount.storage !== undefined) {
+    if (mount.kind !== MountKind.CLUSTER)
+      throw invalid(at, `--mount ${target}: volume-size requires type=cluster`);
+    validateStorage(`${at}.storage`, mount.storage);
+  }
   if (mount.isExisting && !isNamed)
     throw invalid(at, `--mount ${target}: existing requires a named volume`);
   if (mount.isCopyDisabled && !isVolume(mount))

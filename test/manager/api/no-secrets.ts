@@ -130,8 +130,8 @@ test('no response contains a secret', async (t) => {
     }
   }
   const silent = all.map(([name]) => name).filter((name) => isRead(name) && !answered.has(name));
-  // Listing backups needs a node that answers: test/daemon/volumes.ts.
-  t.deepEqual(silent, [...revealing.filter(isRead), 'listVolumeBackups']);
+  // Listing backups or snapshots needs a node that answers: test/daemon/volumes.ts.
+  t.deepEqual(silent, [...revealing.filter(isRead), 'listVolumeBackups', 'listSnapshots']);
 });
 
 test('watches contain no secrets', async (t) => {

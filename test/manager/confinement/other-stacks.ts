@@ -10,6 +10,7 @@ import {
   ExecProcess,
   ExecStart,
   HeldCopy,
+  VolumeReport,
   HeldImages,
   LoadImageHeader,
   NetworkAllocation,
@@ -494,7 +495,7 @@ test("adopting another copy of a privileged service's volume needs the host perm
     const copies = [HeldCopy.create({ volumeId, epoch: 1, phase: CopyPhase.OPEN })];
     const description = node?.description && {
       ...node.description,
-      volumeReport: { directory: '', copies },
+      volumeReport: VolumeReport.create({ copies }),
     };
     if (node !== undefined) tx.update('node', { ...node, description });
   });

@@ -1,0 +1,133 @@
+/** Watches the mounted disks of a host: deletes snapshots before they fill one, and tells how full each is. */
+import { realpath, statfs } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { messageOf } from '#lib';
+import type { Logger, Ms } from '#lib';
+import { CopyPhase, snapshotsOf } from '#proto';
+import type { HeldCopy, VolumeReport } from '#proto';
+import { isMounted, mountPoints } from '../../host/mounts-io.ts';
+import { roomForDisks } from '../disk-space-io.ts';
+import { namesIn } from '../volume-folder-io.ts';
+import {
+  filesystems,
+  mountPointOf,
+  mountSuffix,
+  onDiskMounted,
+  readDisk,
+  reserveDisk,
+  unsupportedFilesystems,
+} from './disk-io.ts';
+import { isShortOfSpace, nextToMakeWay } from './snapshot-rules.ts';
+import { Subvolumes } from './subvolumes-io.ts';
+
+/** A fast disk fills the free part of a small volume within seconds. */
+const checkPeriodMs: Ms = 1_000;
+/** Pause after a check that found nothing to delete in a full disk, or failed. */
+const restMs: Ms = 10_000;
+const btrfsMagic = 0x9123_683e;
+
+export class DiskWatcher {
+  readonly #directory: string;
+  readonly #log: Logger;
+  readonly #watched = new Set<string>();
+  /** What was last reported, by disk. Every change of the report is a write to the cluster's store. */
+  readonly #usedBytes = new Map<string, number>();
+  #free = { bytes: 0, reservedBytes: -1 };
+
+  constructor(directory: string, log: Logger) {
+    this.#directory = directory;
+    this.#log = log;
+    onDiskMounted((file) => this.#watch(file));
+  }
+
+  /** Watches the disks that an earlier process has mounted. */
+  async start(): Promise<void> {
+    const root = await realpath(this.#directory).catch(() => undefined);
+    for (const point of mountPoints())
+      if (point.endsWith(mountSuffix) && dirname(dirname(point)) === root)
+        this.#watch(join(this.#directory, basename(dirname(point)), basename(point, mountSuffix)));
+  }
+
+  /** The report with what concerns disks. */
+  async complete(report: VolumeReport): Promise<VolumeReport> {
+    const copies: HeldCopy[] = [];
+    for (const copy of report.copies) copies.push(await this.#describe(copy));
+    const reservedBytes = copies.reduce((sum, { disk }) => sum + (disk?.sizeBytes ?? 0), 0);
+    const bytes = await roomForDisks(this.#directory);
+    const hasMoved = Math.abs(bytes - this.#free.bytes) > Math.max(64 << 20, bytes / 50);
+    if (hasMoved || reservedBytes !== this.#free.reservedBytes)
+      this.#free = { bytes, reservedBytes };
+    const unsupported = await unsupportedFilesystems();
+    return {
+      ...report,
+      copies,
+      unsupported,
+      filesystems: filesystems.filter((name) => !(name in unsupported)),
+      freeBytes: this.#free.bytes,
+    };
+  }
+
+  async #describe(copy: HeldCopy): Promise<HeldCopy> {
+    if (copy.phase === CopyPhase.STANDBY) return copy;
+    const file = join(this.#directory, copy.volumeId, copy.folder || '_data');
+    const disk = await readDisk(file);
+    const root = mountPointOf(file);
+    if (disk === undefined || !(await isMounted(root))) return { ...copy, disk };
+    const { bavail, bsize } = await statfs(root);
+    // What the file system keeps for itself counts as used, so that a full one has 100 %.
+    const bytes = Math.max(1, disk.sizeBytes - bavail * bsize);
+    const last = this.#usedBytes.get(file) ?? 0;
+    if (Math.abs(bytes - last) > disk.sizeBytes / 200 || last === 0)
+      this.#usedBytes.set(file, bytes);
+    const held = snapshotsOf(await namesIn(root)).filter(({ kind }) => kind === 'copy');
+    const holders = [...new Set(held.map(({ name }) => name))].toSorted();
+    return { ...copy, disk, usedBytes: this.#usedBytes.get(file) ?? bytes, holders };
+  }
+
+  #watch(file: string): void {
+    if (this.#watched.has(file)) return;
+    this.#watched.add(file);
+    const check = async (isFirst: boolean): Promise<void> => {
+      if (!(await isMounted(mountPointOf(file)))) {
+        this.#watched.delete(file);
+        this.#usedBytes.delete(file);
+        // It may have been mounted again just now.
+        if (await isMounted(mountPointOf(file))) this.#watch(file);
+        return;
+      }
+      const delayMs = await this.#check(file, isFirst).catch((error: unknown) => {
+        this.#log.warn('checking the space of a volume failed', { file, err: messageOf(error) });
+        return restMs;
+      });
+      setTimeout(() => void check(false), delayMs).unref();
+    };
+    setTimeout(() => void check(true), checkPeriodMs).unref();
+  }
+
+  /** Returns the time until the next check. */
+  async #check(file: string, isFirst: boolean): Promise<Ms> {
+    await reserveDisk(file);
+    const disk = new Subvolumes(mountPointOf(file));
+    const { type, bavail, blocks } = await statfs(disk.root);
+    if (type !== btrfsMagic || basename(file) !== '_data') return restMs;
+    const freePart = bavail / blocks;
+    if (!isFirst && !isShortOfSpace(freePart)) return checkPeriodMs;
+    const deleted = await disk.locked(async () => {
+      const { snapshots, current } = await disk.list();
+      // Left by a process that was killed during a backup.
+      await disk.deleteUnused(snapshots.filter(({ kind }) => kind === 'backup'));
+      const candidates = snapshots.filter(({ id }) => !current.has(id) && !disk.isPinned(id));
+      const next = nextToMakeWay(candidates, freePart, Date.now());
+      if (next !== undefined) await disk.delete([next.id]);
+      return next;
+    });
+    if (deleted === undefined) return isShortOfSpace(freePart) ? restMs : checkPeriodMs;
+    const volumeId = basename(dirname(file));
+    this.#log.warn('snapshot deleted, since its volume is nearly full', {
+      volumeId,
+      snapshot: deleted.name,
+    });
+    await disk.awaitFreedSpace();
+    return 0;
+  }
+}

@@ -1,0 +1,59 @@
+/** The settings of a volume with a size, as flags and `x-tessera` give them. */
+import { UsageError } from '#lib';
+import { VolumeStorage } from '#proto';
+import { parseDuration } from './scalars/duration.ts';
+import { parseInteger } from './scalars/integer.ts';
+import { parseBytes } from './scalars/bytes.ts';
+import type { NameOf } from './service/settings/setting.ts';
+
+export interface StorageOptions {
+  readonly size?: string | undefined;
+  readonly filesystem?: string | undefined;
+  readonly snapshotEvery?: string | undefined;
+  readonly snapshotKeep?: string | undefined;
+  readonly deploymentSnapshots?: boolean | undefined;
+  readonly standbyEvery?: string | undefined;
+}
+
+export const snapshotKeepDefault = 24;
+export const snapshotKeepMax = 200;
+
+/** Disks consist of whole blocks. */
+export const roundedSize = (bytes: number): number => Math.ceil(bytes / 2 ** 20) * 2 ** 20;
+
+/** The settings after the options are applied to `present`; undefined = a folder. */
+export function volumeStorage(
+  options: StorageOptions,
+  present: VolumeStorage | undefined,
+  nameOf: NameOf,
+): VolumeStorage | undefined {
+  const { size, filesystem, snapshotEvery, snapshotKeep, deploymentSnapshots, standbyEvery } =
+    options;
+  const others = [filesystem, snapshotEvery, snapshotKeep, deploymentSnapshots, standbyEvery];
+  const isAlone = others.every((value) => value === undefined || value === 'none');
+  if (size === 'none' && isAlone) return undefined;
+  if (size === undefined && present === undefined) {
+    if (isAlone) return undefined;
+    throw new UsageError(
+      `a file system, snapshots and standby copies need a volume with a size: add ${nameOf('size')}, such as 10G`,
+    );
+  }
+  const periodOf = (name: string, text: string): number => {
+    const periodMs = text === 'none' ? 0 : parseDuration(nameOf(name), text);
+    if (periodMs > 0 || text === 'none') return periodMs;
+    throw new UsageError(`${nameOf(name)} '${text}': use a duration, or none`);
+  };
+  const next = { ...VolumeStorage.create(present) };
+  if (size !== undefined) next.sizeBytes = roundedSize(parseBytes(nameOf('size'), size));
+  if (filesystem !== undefined) next.filesystem = filesystem;
+  if (snapshotEvery !== undefined)
+    next.snapshotPeriodMs = periodOf('snapshot-every', snapshotEvery);
+  if (snapshotKeep !== undefined)
+    next.snapshotKeep = parseInteger(nameOf('snapshot-keep'), snapshotKeep, 1, snapshotKeepMax);
+  if (next.snapshotPeriodMs === 0 && snapshotKeep !== undefined)
+    throw new UsageError(`${nameOf('snapshot-keep')} needs ${nameOf('snapshot-every')}`);
+  next.snapshotKeep = next.snapshotPeriodMs === 0 ? 0 : next.snapshotKeep || snapshotKeepDefault;
+  if (deploymentSnapshots !== undefined) next.skipsDeploymentSnapshots = !deploymentSnapshots;
+  if (standbyEvery !== undefined) next.standbyPeriodMs = periodOf('standby-every', standbyEvery);
+  return next;
+}
