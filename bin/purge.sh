@@ -174,6 +174,18 @@ remove_from() {
   fi
 }
 
+# The file systems of volumes with a size, also of those that are kept. The kernel frees their loop devices.
+unmount_disks() {
+  for path in "$data"/volumes/.cluster/*/*.mount; do
+    if mountpoint -q "$path" && ! umount "$path" 2>/dev/null; then
+      note "$path is still in use: its loop device is freed when the last program has closed its files"
+      sync -f "$path" || :
+      umount --lazy "$path" || :
+    fi
+    rmdir "$path" 2>/dev/null || :
+  done
+}
+
 remove_files() {
   umount "$data/image" "$run/secrets" 2>/dev/null || :
   # Subpaths lead into volumes: they are unmounted, and never deleted recursively.
@@ -181,6 +193,7 @@ remove_files() {
     umount --lazy --internal-only "$path" 2>/dev/null || :
   done
   rm -df "$run"/subpaths/*/* "$run"/subpaths/* "$run/subpaths" 2>/dev/null || :
+  unmount_disks
   [ ! -d "$data" ] || remove_from "$data" /var/lib/tessera agent agent.key certificates first.bin image join.json keys.json logs node.json \
     pid raft tasks volumes
   [ ! -d "$run" ] || remove_from "$run" /run/tessera networks.json proxy secrets sysctls tessera.sock

@@ -89,3 +89,45 @@ remove_all >/dev/null
 list | diff /run/before - || :`);
   t.is(output, 'changed\n');
 });
+
+/** A volume `db` with a size, mounted as tesserad does it, with one file. */
+const mountedDisk = `
+disk=$data/volumes/.cluster/db/_data
+mkdir -p $disk.mount
+truncate -s 16M $disk
+mkfs.ext4 -q $disk
+mount -o loop $disk $disk.mount
+echo kept >$disk.mount/file
+device=$(findmnt -n -o SOURCE -M $disk.mount)
+await_free() {
+  for _ in $(seq 100); do
+    grep -qs /.cluster/db/ /sys/block/\${device##*/}/loop/backing_file || { echo free; return; }
+    sleep 0.1
+  done
+}`;
+
+test('long: a purge that keeps volumes unmounts their disks, and leaves the files in them', (t) => {
+  const output = inside(`${mountedDisk}
+remove_all >/dev/null
+await_free
+ls -A $data/volumes/.cluster/db
+debugfs -R 'cat file' $disk 2>/dev/null`);
+  t.is(output, 'free\n_data\nkept\n');
+});
+
+test('long: a purge deletes a disk that is in use, and nothing in a foreign mount', (t) => {
+  const output = inside(`${mountedDisk}
+server=$data/volumes/.cluster/nfs/_data
+mkdir -p $server
+mount -t tmpfs tmpfs $server
+echo foreign >$server/file
+exec 7<$disk.mount/file
+volumes=delete
+remove_all 2>&1 | grep -c 'still in use'
+cat <&7
+exec 7<&-
+await_free
+ls -A $data/volumes/.cluster
+cat $server/file`);
+  t.is(output, '1\nkept\nfree\nnfs\nforeign\n');
+});
