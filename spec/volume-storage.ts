@@ -4,6 +4,7 @@ import { VolumeStorage } from '#proto';
 import { parseDuration } from './scalars/duration.ts';
 import { parseInteger } from './scalars/integer.ts';
 import { parseBytes } from './scalars/bytes.ts';
+import { parseBoolean } from './scalars/key-value.ts';
 import type { NameOf } from './service/settings/setting.ts';
 
 export interface StorageOptions {
@@ -57,3 +58,39 @@ export function volumeStorage(
   if (standbyEvery !== undefined) next.standbyPeriodMs = periodOf('standby-every', standbyEvery);
   return next;
 }
+
+/** The names of the options in files. */
+export const storageFields: readonly string[] = [
+  'size',
+  'filesystem',
+  'snapshot-every',
+  'snapshot-keep',
+  'deployment-snapshots',
+  'standby-every',
+];
+
+/**
+ * The settings that a file gives; undefined = a folder. `textOf`: the value of one of `storageFields`, where an empty
+ * one, as from a variable that is not set, counts as none given.
+ */
+export function storageInFile(
+  textOf: (field: string) => string | undefined,
+  nameOf: NameOf,
+): VolumeStorage | undefined {
+  const [size, filesystem, snapshotEvery, snapshotKeep, snapshots, standbyEvery] =
+    storageFields.map((field) => textOf(field) || undefined);
+  const deploymentSnapshots =
+    snapshots === undefined ? undefined : parseBoolean(nameOf('deployment-snapshots'), snapshots);
+  const options = { size, filesystem, snapshotEvery, snapshotKeep, standbyEvery };
+  const storage = volumeStorage({ ...options, deploymentSnapshots }, undefined, nameOf);
+  const resetFields = [
+    ...(snapshotEvery === 'none' ? ['snapshot-every'] : []),
+    ...(deploymentSnapshots === true ? ['deployment-snapshots'] : []),
+    ...(standbyEvery === 'none' ? ['standby-every'] : []),
+  ];
+  return storage && { ...storage, resetFields };
+}
+
+/** As a volume or a mount has them. */
+export const withoutResets = (storage: VolumeStorage | undefined): VolumeStorage | undefined =>
+  storage && { ...storage, resetFields: [] };

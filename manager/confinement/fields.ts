@@ -188,7 +188,8 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   ),
   fields(
     proto.VolumeStorage,
-    `sizeBytes filesystem snapshotPeriodMs snapshotKeep skipsDeploymentSnapshots standbyPeriodMs`,
+    `sizeBytes filesystem snapshotPeriodMs snapshotKeep skipsDeploymentSnapshots standbyPeriodMs
+     resetFields`,
   ),
   fields(proto.VolumeBackupPolicy, '', {}, 'periodMs keep nodeId directory url secret'),
 

@@ -11,9 +11,9 @@ import type {
   StackSpec,
   UpdateStatus,
   VolumeSpec,
-  VolumeStorage,
 } from '#proto';
 import { stackLabel } from '#scheduler';
+import { withoutResets } from '#spec/volume-storage';
 import { within } from '#spec/validation';
 import { isTaskChanged, keepCredentials } from '../services/normalise-spec.ts';
 import { redactServiceSpec } from '../objects/redact.ts';
@@ -44,6 +44,7 @@ import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
 import { isRepeated, isSameManifest, joinNamespace, requireOwnNames } from './namespaces.ts';
+import { deployedStorage, mergedStorage } from './stack-disks.ts';
 import { attachAuthServers } from '../services/service-routes.ts';
 
 const { CREATED, UPDATED, UNCHANGED, REMOVED } = StackChangeKind;
@@ -97,7 +98,9 @@ class StackWriter {
     for (const { spec, data } of configs)
       if (spec !== undefined) this.#note('config', spec, () => this.#file('config', spec, data));
     // Their backups may need the secrets.
-    for (const spec of volumes) this.#note('volume', spec, () => this.#volume(spec));
+    const deployed = deployedStorage(this.#tx, this.#content.spec);
+    for (const spec of volumes)
+      this.#note('volume', spec, () => this.#volume(spec, deployed.get(spec.name)));
     this.#removeServices();
     const before = services.map(({ name }) => this.#tx.serviceByName(name)?.spec);
     this.#services(services);
@@ -161,10 +164,10 @@ class StackWriter {
     return UPDATED;
   }
 
-  #volume(spec: VolumeSpec): StackChangeKind {
+  #volume(spec: VolumeSpec, deployed: VolumeSpec['storage']): StackChangeKind {
     const present = this.#tx.byName('volume', spec.name);
     if (present === undefined) {
-      createVolume(this.#tx, this.#newId(), spec);
+      createVolume(this.#tx, this.#newId(), { ...spec, storage: withoutResets(spec.storage) });
       return CREATED;
     }
     const { labels = {} } = present.spec ?? {};
@@ -175,7 +178,7 @@ class StackWriter {
     const backup = spec.backup ?? present.spec?.backup;
     // Likewise. Compose files declare it on the mounts.
     const isShared = spec.isShared || present.spec?.isShared === true;
-    const storage = withManualSchedules(spec.storage, present.spec?.storage);
+    const storage = mergedStorage(present, spec.storage, deployed);
     const next = volumeAfter(this.#tx, present, { ...spec, backup, isShared, storage });
     if (isSame(next.spec, present.spec)) return UNCHANGED;
     this.#tx.update('volume', next);
@@ -399,24 +402,6 @@ class StackWriter {
     const next = serviceAfter(service, { spec, imageDigests, nowMs });
     this.#tx.update('service', { ...next, dependencyStatus: waitingForAll(spec) });
   }
-}
-
-/** As with backups, what the files do not mention stays as it was set by hand. */
-function withManualSchedules(
-  given: VolumeStorage | undefined,
-  present: VolumeStorage | undefined,
-): VolumeStorage | undefined {
-  if (given === undefined || present === undefined) return given ?? present;
-  const isExt4 = given.filesystem === 'ext4';
-  const { snapshotPeriodMs, snapshotKeep } = given.snapshotPeriodMs > 0 || isExt4 ? given : present;
-  return {
-    ...given,
-    filesystem: given.filesystem || present.filesystem,
-    snapshotPeriodMs,
-    snapshotKeep,
-    skipsDeploymentSnapshots: given.skipsDeploymentSnapshots || present.skipsDeploymentSnapshots,
-    standbyPeriodMs: given.standbyPeriodMs || (isExt4 ? 0 : present.standbyPeriodMs),
-  };
 }
 
 /** Current credentials take precedence over an earlier revision's, which may have been revoked. */

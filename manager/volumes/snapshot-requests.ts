@@ -82,7 +82,7 @@ export function specOfClone(
   labels: VolumeSpec['labels'],
 ): Partial<VolumeSpec> {
   const skipsDeploymentSnapshots = spec?.storage?.skipsDeploymentSnapshots === true;
-  const none = { snapshotPeriodMs: 0, snapshotKeep: 0, standbyPeriodMs: 0 };
+  const none = { snapshotPeriodMs: 0, snapshotKeep: 0, standbyPeriodMs: 0, resetFields: [] };
   const storage = disk && { ...disk, ...none, skipsDeploymentSnapshots };
   return { name, labels, isShared: spec?.isShared === true, storage };
 }

@@ -24304,6 +24304,7 @@ export interface VolumeStorage {
   readonly snapshotKeep: number;
   readonly skipsDeploymentSnapshots: boolean;
   readonly standbyPeriodMs: number;
+  readonly resetFields: readonly string[];
 }
 export const VolumeStorage: MessageCodec<VolumeStorage> = {
   typeName: 'tessera.v1.VolumeStorage',
@@ -24314,9 +24315,10 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
     { name: 'snapshotKeep', number: 4, type: 'uint32', shape: 'one' },
     { name: 'skipsDeploymentSnapshots', number: 5, type: 'bool', shape: 'one' },
     { name: 'standbyPeriodMs', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'resetFields', number: 7, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, ...init };
+    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, resetFields: [], ...init };
   },
   write(m, w) {
     if (m.sizeBytes !== 0) w.uint32(8).uint64(safe(m.sizeBytes, 'sizeBytes'));
@@ -24325,6 +24327,7 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
     if (m.snapshotKeep !== 0) w.uint32(32).uint32(m.snapshotKeep);
     if (m.skipsDeploymentSnapshots !== false) w.uint32(40).bool(m.skipsDeploymentSnapshots);
     if (m.standbyPeriodMs !== 0) w.uint32(48).uint64(safe(m.standbyPeriodMs, 'standbyPeriodMs'));
+    for (const v of m.resetFields) w.uint32(58).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24354,6 +24357,9 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
           break;
         case 6:
           m.standbyPeriodMs = toSafe(r.uint64(), 'standbyPeriodMs');
+          break;
+        case 7:
+          m.resetFields.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -1,10 +1,11 @@
-import { humanMemory } from '#lib';
+import { ClusterError, UsageError, humanMemory } from '#lib';
 import { VolumeSpec } from '#proto';
 import type { VolumeBackupPolicy, VolumeStorage } from '#proto';
 import { parseStoreUrl } from './store-url.ts';
 import { invalid, quoted, requireDuration, requireRange } from './invalid.ts';
 import { limits } from '../limits.ts';
-import { roundedSize, snapshotKeepMax } from '../volume-storage.ts';
+import { roundedSize, snapshotKeepMax, storageFields } from '../volume-storage.ts';
+import type { NameOf } from '../service/settings/setting.ts';
 import { validateLabels } from './validate-labels.ts';
 import { requireUnredacted } from './unredacted.ts';
 
@@ -72,6 +73,9 @@ export function validateStorage(field: string, storage: VolumeStorage): void {
     throw invalid(field, `--filesystem ${quoted(filesystem)}: use btrfs or ext4`);
   if (filesystem === 'ext4' && snapshotPeriodMs + standbyPeriodMs > 0)
     throw invalid(field, 'ext4 has no snapshots: --snapshot-every and --standby-every need btrfs');
+  const { resetFields } = storage;
+  if (resetFields.length > 3 || resetFields.some((one) => !storageFields.includes(one)))
+    throw invalid(field, 'reset_fields: use snapshot-every, deployment-snapshots or standby-every');
   const { durationMsMax } = limits;
   if (snapshotPeriodMs !== 0) {
     requireDuration(
@@ -85,6 +89,18 @@ export function validateStorage(field: string, storage: VolumeStorage): void {
   }
   if (standbyPeriodMs !== 0)
     requireDuration(field, '--standby-every', standbyPeriodMs, standbyPeriodMsMin, durationMsMax);
+}
+
+/** The same as a UsageError, with the names that the settings have in a file. */
+export function requireValidStorage(storage: VolumeStorage, nameOf: NameOf): void {
+  try {
+    validateStorage('storage', storage);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    throw new UsageError(
+      error.message.replaceAll(/--([a-z-]+)/g, (_, name: string) => nameOf(name)),
+    );
+  }
 }
 
 /** INVALID_SPEC for the first invalid field. */

@@ -10,10 +10,10 @@ import { boundOf } from './binds.ts';
 import type { Bound } from './binds.ts';
 import { refused } from './context.ts';
 import type { ServiceContext } from './context.ts';
-import { isLocalVolume } from './volumes.ts';
+import { isLocalVolume, mountStorage } from './volumes.ts';
 import { stringify } from 'yaml';
 import { parseYaml } from '../../yaml/yaml-value.ts';
-import { volumeFields } from './backups.ts';
+import { allVolumeFields } from './volume-sizes.ts';
 import { attribute, located } from './extension.ts';
 import { plainName } from '../../service/settings/setting.ts';
 
@@ -34,7 +34,7 @@ function isSharedMount(context: ServiceContext, at: string, mount: ComposeMount)
   const volume = context.project.volumes?.[source];
   return (
     sharedIn(`services.${context.key}.${at}.${attribute}`, mount[attribute], mountFields) ??
-    sharedIn(`volumes.${source}.${attribute}`, volume?.[attribute], volumeFields) ??
+    sharedIn(`volumes.${source}.${attribute}`, volume?.[attribute], allVolumeFields) ??
     false
   );
 }
@@ -82,7 +82,7 @@ function namedVolume(context: ServiceContext, at: string, mount: ComposeMount): 
   if (volume?.external === true)
     return Mount.create({ ...base, kind: MountKind.VOLUME, source: name, isExisting: true });
   const kind = isLocalVolume(project, source) ? MountKind.VOLUME : MountKind.CLUSTER;
-  return Mount.create({ ...base, kind, source: name });
+  return Mount.create({ ...base, kind, source: name, storage: mountStorage(project, source) });
 }
 
 function tmpfs(target: string, sizeBytes: number, mode: number): Mount {
@@ -112,6 +112,7 @@ function mountOf(context: ServiceContext, at: string, mount: ComposeMount): Boun
             target,
             isReadOnly: mount.read_only === true,
             subpath: subpathOf(mount),
+            storage: mountStorage(context.project, source),
           }),
         ],
       };

@@ -1,11 +1,14 @@
 /** The stack's volumes. Their data follows the services that use them. */
 import { VolumeSpec } from '#proto';
+import type { VolumeStorage } from '#proto';
 import { UsageError } from '#lib';
 import type { ComposeProject, ComposeVolume } from '../model.ts';
 import { changeAll } from '../problem.ts';
+import { withoutResets } from '../../volume-storage.ts';
 import { backupsOf, hasExtension } from './backups.ts';
 import { stackLabels } from './context.ts';
 import type { Context } from './context.ts';
+import { storageOf, withoutStorage } from './volume-sizes.ts';
 
 /** As in `db-{{.Task.Slot}}`: each task creates its own volume. */
 const isTemplate = ({ name }: ComposeVolume): boolean => name.includes('{{');
@@ -46,29 +49,43 @@ function volumeOf(context: Context, key: string, volume: ComposeVolume): VolumeS
     throw new UsageError(
       `volumes.${key}.driver: '${driver}' is not supported: use local, with driver_opts for NFS`,
     );
+  const storage = storageOf(key, volume);
+  if (storage !== undefined && Object.keys(options).length > 0)
+    throw new UsageError(
+      `volumes.${key}.x-tessera: size cannot be combined with driver_opts: limit that storage where it is served`,
+    );
   return VolumeSpec.create({
     name: volume.name,
     labels: stackLabels(context, volume.labels),
     driver: 'local',
     options,
-    backup: backupsOf(context, key, volume),
+    backup: backupsOf(context, key, withoutStorage(volume)),
+    storage,
   });
 }
 
-/** Warns about backup schedules that have no effect because the deployment does not create the volume. */
-function warnOfBackups({ project, warnings }: Context): void {
-  for (const [key, volume] of Object.entries(project.volumes ?? {})) {
-    const why =
-      volume.external === true
-        ? 'external volumes'
-        : isTemplate(volume)
-          ? 'a template in the name'
-          : isLocalVolume(project, key)
-            ? 'volumes of global services'
-            : '';
-    if (why !== '' && hasExtension(volume))
-      warnings.add(`volumes.${key}.x-tessera: no effect with ${why}`);
-  }
+/** The settings that a mount carries for a volume that its task creates. */
+export function mountStorage(project: ComposeProject, key: string): VolumeStorage | undefined {
+  const volume = project.volumes?.[key];
+  if (volume === undefined || volume.external === true || !isTemplate(volume)) return undefined;
+  return isLocalVolume(project, key) ? undefined : withoutResets(storageOf(key, volume));
+}
+
+/** Warns about settings that have no effect because the deployment does not create the volume. */
+function warnOfExtension({ project, warnings }: Context, key: string, volume: ComposeVolume): void {
+  const hasSize = storageOf(key, volume) !== undefined;
+  if (!hasSize && !hasExtension(withoutStorage(volume))) return;
+  const at = `volumes.${key}.x-tessera`;
+  if (volume.external === true)
+    warnings.add(
+      `${at}: no effect with external volumes${hasSize ? `: use 'tsctl volume update ${volume.name}'` : ''}`,
+    );
+  else if (isLocalVolume(project, key))
+    warnings.add(
+      `${at}: no effect with ${isTemplate(volume) ? 'a node or a task in the name' : 'volumes of global services'}`,
+    );
+  else if (isTemplate(volume) && hasExtension(withoutStorage(volume)))
+    warnings.add(`${at}: backups have no effect with a template in the name`);
 }
 
 /** Tasks create these volumes from the name alone. */
@@ -83,7 +100,9 @@ function checkTemplate({ warnings }: Context, key: string, volume: ComposeVolume
 
 /** The volumes that are created before any task starts. */
 export function volumesOf(context: Context): readonly VolumeSpec[] {
-  warnOfBackups(context);
+  changeAll(Object.entries(context.project.volumes ?? {}), ([key, volume]) =>
+    warnOfExtension(context, key, volume),
+  );
   return changeAll(
     Object.entries(context.project.volumes ?? {}).filter(([, { external }]) => external !== true),
     ([key, volume]) => {
