@@ -1,9 +1,10 @@
 /** Deploys a stack spec, from Compose files or from a chart, and waits for the deployment to succeed or fail. */
-import { StackChangeKind } from '#proto';
+import { ClusterError } from '#lib';
+import { ControlService, StackChangeKind } from '#proto';
 import type { DeployStackRequest, StackChange, StackSpec } from '#proto';
 import type { Cli } from '../cli.ts';
 import type { Connection } from '#client/connection';
-import { requireOpenRoutes } from '#client/stack/closed-routes';
+import { findClosedRoute } from '#client/stack/closed-routes';
 import { followStack } from '#client/stack/follow-stack';
 import { deploymentFailure, lateStackWarnings, startDeployment } from '#client/stack/deploy-stack';
 import type { StartedDeployment } from '#client/stack/deploy-stack';
@@ -62,5 +63,31 @@ export async function deployStack(
   if (isDetached) return;
   await awaitDeployment(cli, connection, started, isQuiet);
   for await (const warning of lateStackWarnings(connection, started)) warn(warning);
-  if (!cli.signal.aborted) await requireOpenRoutes(cli, connection, spec);
+  if (!cli.signal.aborted) await requireOpenRoutes(cli, connection, spec, started);
+}
+
+/** FAILED_PRECONDITION for a route that does not answer. The deployment is undone if it has changed that service. */
+async function requireOpenRoutes(
+  cli: Cli,
+  connection: Connection,
+  { name, services }: StackSpec,
+  started: StartedDeployment & { readonly changes: readonly StackChange[] },
+): Promise<void> {
+  const closed = await findClosedRoute(cli, connection, services);
+  if (closed === undefined) return;
+  const isCause = started.changes.some(
+    (one) =>
+      one.type === 'service' && one.name === closed.service && one.kind === StackChangeKind.UPDATED,
+  );
+  const failure = (text: string): ClusterError =>
+    new ClusterError('FAILED_PRECONDITION', `stack ${name} ${text}`);
+  if (!isCause || !started.hasGood || started.keepsFailed)
+    throw failure(`is deployed, but ${closed.text}: correct the route's port and deploy again`);
+  const request = { ref: name, revision: started.revision };
+  const { stack } = await connection.call(ControlService.rollbackStack, request);
+  const { spec } = await connection.call(ControlService.getStack, { ref: name });
+  const restored = (spec?.services ?? []).map((one) => one.name);
+  const rollback = { ...started, revision: stack?.revision ?? 0, services: restored };
+  await awaitDeployment(cli, connection, rollback, true);
+  throw failure(`not deployed: ${closed.text}; the previous version was restored`);
 }

@@ -1,7 +1,7 @@
 /** A route can get another port without new tasks, and only new tasks have to listen before a deployment succeeds. */
-import { ClusterError, sleep } from '#lib';
+import { sleep } from '#lib';
 import { ControlService, PortState } from '#proto';
-import type { RouteProbe, StackSpec } from '#proto';
+import type { RouteProbe, ServiceSpec } from '#proto';
 import type { Connection } from '../connection.ts';
 import type { WaitContext } from '../reconnect.ts';
 
@@ -26,24 +26,28 @@ async function probesOf(
   }
 }
 
-/** FAILED_PRECONDITION if tasks refuse the port of a route and none accepts it. A probe that fails proves nothing. */
-export async function requireOpenRoutes(
+export interface ClosedRoute {
+  readonly service: string;
+  /** E.g. "a.test does not answer, because nothing listens on port 81 in web". */
+  readonly text: string;
+}
+
+/** The first route whose port tasks refuse, while none accepts it. A probe that fails proves nothing. */
+export async function findClosedRoute(
   context: WaitContext,
   connection: Connection,
-  stack: StackSpec,
-): Promise<void> {
-  for (const { name, routes } of stack.services) {
+  services: readonly Pick<ServiceSpec, 'name' | 'routes'>[],
+): Promise<ClosedRoute | undefined> {
+  for (const { name, routes } of services) {
     const served = routes.filter(({ redirect }) => redirect === undefined);
     if (served.length === 0) continue;
     const probes = await probesOf(context, connection, name).catch(() => []);
     for (const { host, path, targetPort } of served) {
       const states = probes.filter(({ port }) => port === targetPort).map(({ state }) => state);
+      const text = `${host}${path} does not answer, because nothing listens on port ${targetPort} in ${name}`;
       if (states.includes(PortState.REFUSED) && !states.includes(PortState.OPEN))
-        throw new ClusterError(
-          'FAILED_PRECONDITION',
-          `stack ${stack.name} is deployed, but ${host}${path} does not answer, because nothing listens on port ${targetPort} in ${name}: ` +
-            "correct the route's port and deploy again",
-        );
+        return { service: name, text };
     }
   }
+  return undefined;
 }

@@ -99,3 +99,25 @@ for (const [name, more] of Object.entries({ plain: {}, writer: { volumes: ['data
     t.log(`${requests.length} requests`);
     t.deepEqual(failures, []);
   });
+
+test.serial(
+  'a change of only the port to a closed one is undone, in a stack and in a service',
+  async (t) => {
+    const answers = (): Promise<number> => poll('the site answers', () => ask('port', 0), patient);
+    t.is((await deploy('port', 1, {})).code, 0);
+    await answers();
+    const wrong = await deploy('port', 1, { 'x-tessera': { route: 'http://port.test=3001' } });
+    t.regex(wrong.stderr, /nothing listens on port 3001 .*the previous version was restored/);
+    t.is(await answers(), 1);
+    const update = await lab.tryTsctl([
+      'service',
+      'update',
+      '--route-add',
+      'http://port.test=3002',
+      'port_web',
+    ]);
+    t.regex(update.stderr, /nothing listens on port 3002 .*the previous routes were restored/);
+    t.is(await answers(), 1);
+    t.deepEqual([wrong.code, update.code], [1, 1]);
+  },
+);

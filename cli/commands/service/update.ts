@@ -1,5 +1,5 @@
 import { ControlService, Service, ServiceSpec } from '#proto';
-import { UsageError } from '#lib';
+import { ClusterError, UsageError } from '#lib';
 import type { Connection } from '#client/connection';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
@@ -10,6 +10,7 @@ import type { PlanFlags } from '../../plan/plan-change.ts';
 import { addServiceFlags } from '../../service/service-flags.ts';
 import { followService } from '../../service/progress/follow.ts';
 import { withOwnLogin } from '../../image/registry-auth.ts';
+import { findClosedRoute } from '#client/stack/closed-routes';
 import { namesById } from '#client/lists';
 import { namesOthers, withNames } from '#spec/service/settings/network-lists';
 import { scheduleKey } from '#spec/service/settings/autoscale-settings';
@@ -18,6 +19,7 @@ import { changedSpec } from '../../service/flag-spec.ts';
 import { addWaitFlags, timeoutOf } from '../../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../../service/progress/wait-flags.ts';
 import { warner } from '../../cli.ts';
+import type { Cli } from '../../cli.ts';
 
 interface Options extends WaitFlags, PlanFlags {
   readonly quiet?: boolean;
@@ -147,7 +149,40 @@ export const command: CommandModule = {
         printSpec(cli, spec ?? ServiceSpec.create());
         return;
       }
-      await follow(await changeService(warner(cli), connection, ref, change, images));
+      let earlier: ServiceSpec['routes'] = [];
+      const noting: typeof change = (present, service) => {
+        earlier = present.routes;
+        return change(present, service);
+      };
+      const changed = await changeService(warner(cli), connection, ref, noting, images);
+      await follow(changed);
+      if (options.detach !== true && !cli.signal.aborted)
+        await requireOpenRoutes(cli, connection, changed, earlier);
     });
   },
 };
+
+/** FAILED_PRECONDITION if the tasks refuse a port that the routes did not have before. The earlier routes are restored. */
+async function requireOpenRoutes(
+  cli: Cli,
+  connection: Connection,
+  { id, spec }: Service,
+  earlier: ServiceSpec['routes'],
+): Promise<void> {
+  const { name = '', routes: all = [] } = spec ?? {};
+  const routes = all.filter(
+    (one) => !earlier.some(({ targetPort }) => targetPort === one.targetPort),
+  );
+  const closed = await findClosedRoute(cli, connection, [{ name, routes }]);
+  if (closed === undefined) return;
+  await changeService(
+    () => undefined,
+    connection,
+    id,
+    (present) => ({ ...present, routes: earlier }),
+  );
+  throw new ClusterError(
+    'FAILED_PRECONDITION',
+    `${closed.text}; the previous routes were restored`,
+  );
+}
