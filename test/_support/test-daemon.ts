@@ -13,6 +13,7 @@ import { noProxy } from '#agent/images/proxy';
 import type { Programs } from '#agent/runtime/program-port';
 import type { ClusterVolumes } from '#agent/volumes/cluster-volumes';
 import { agentMaker } from '#daemon/agent/hosted-agent-io';
+import { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
 import { DiskNodeFiles } from '#daemon/node-files/node-files-io';
 import type { TlsMaterial } from '#daemon/tls/peer-identity';
 import { resolveOptions } from '#daemon/options/options';
@@ -47,10 +48,14 @@ export class TestDaemon {
   static programs: Programs | undefined;
   /** Set when the first agent starts; it outlives the daemon, as containerd does. */
   runtime: SimulatedRuntime | undefined;
+  /** Like `runtime`. */
+  simulatedVolumes: SimulatedVolumes | undefined;
   readonly #makeHost = simulatedHost();
   readonly #makeAgent = agentMaker(async (basics, signal) => {
     const host = await this.#makeHost(basics, signal);
     if (host.runtime instanceof SimulatedRuntime) this.runtime = host.runtime;
+    if (host.files.clusterVolumes instanceof SimulatedVolumes)
+      this.simulatedVolumes = host.files.clusterVolumes;
     const { programs } = TestDaemon;
     if (programs !== undefined) Object.assign(host.runtime, { programs });
     const { clusterVolumes } = this;

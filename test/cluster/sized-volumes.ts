@@ -1,0 +1,135 @@
+/** Volumes with a size, through tsctl and complete daemons with simulated disks. */
+import test from 'ava';
+import type { ExecutionContext } from 'ava';
+import type { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
+import { poll } from '#test/_support/poll';
+import { SimulatedLab } from '#test/_support/simulated-lab';
+
+async function cluster(t: ExecutionContext, count: number) {
+  const lab = await SimulatedLab.up(count);
+  t.teardown(() => lab.close());
+  const tsctl = (line: string) => lab.tsctl(line.split(' '));
+  const refusal = async (line: string): Promise<string> => {
+    const { code, stderr } = await lab.tryTsctl(line.split(' '));
+    t.not(code, 0, line);
+    return stderr;
+  };
+  const disksOf = (host: string): SimulatedVolumes =>
+    lab.daemon(host).simulatedVolumes ?? t.fail(`${host} has no agent`);
+  const idOf = async (name: string): Promise<string> =>
+    (await tsctl(`volume inspect --format {{.id}} ${name}`)).trim();
+  const listed = (pattern: RegExp): Promise<unknown> =>
+    poll(`volume ls shows ${pattern}`, async () => pattern.test(await tsctl('volume ls')));
+  const serve = (name: string, flags: string): Promise<string> =>
+    tsctl(`service create -q --name ${name} --update-monitor 1ms ${flags} db:1`);
+  return { lab, tsctl, refusal, disksOf, idOf, listed, serve };
+}
+
+test('the volumes of a task get a snapshot together, and go back only together or when told', async (t) => {
+  const { lab, tsctl, refusal, disksOf, idOf, serve } = await cluster(t, 1);
+  const disks = disksOf('host1');
+  for (const name of ['db', 'wal']) await tsctl(`volume create --size 1G ${name}`);
+  t.regex(await refusal('volume snapshot create db'), /has no data yet/);
+  await serve('db', '--mount source=db,target=/db --mount source=wal,target=/wal');
+  const ids = [await idOf('db'), await idOf('wal')];
+  const write = (text: string): void => ids.forEach((id) => disks.write(id, text));
+  write('one');
+  t.is(await poll('taken', () => tsctl('volume snapshot create db one')), 'db@one\nwal@one\n');
+  t.regex(await refusal('volume snapshot create wal one'), /snapshot one already exists/);
+  t.regex(await refusal('volume snapshot create db ../x'), /invalid snapshot name/);
+  write('two');
+  t.regex(await refusal('volume snapshot restore db@one'), /also mount wal.*--all/);
+  t.regex(await refusal('volume snapshot restore db@none'), /has no snapshot "none"/);
+  const [before] = await lab.awaitRunning('db', 1);
+  t.is(await tsctl('volume snapshot restore --all db@one'), 'db\nwal\n');
+  t.deepEqual(
+    ids.map((id) => disks.read(id)),
+    ['one', 'one'],
+  );
+  t.deepEqual(Object.values(disks.snapshots(ids[0] ?? '')).toSorted(), ['one', 'two']);
+  t.notDeepEqual((await lab.awaitRunning('db', 1))[0], before);
+  await tsctl('service update -q --env-add A=1 db');
+  await tsctl('volume snapshot rm db one');
+  const kinds = await tsctl('volume snapshot ls --format {{.Kind}} db');
+  t.is(kinds, 'restore\ndeployment\n');
+});
+
+test('a folder gets a size, grows, never shrinks, and stays if its node has no room', async (t) => {
+  const { lab, tsctl, refusal, disksOf, idOf, listed, serve } = await cluster(t, 1);
+  await tsctl('volume create db');
+  await serve('db', '--mount source=db,target=/db');
+  const [id, disks] = [await idOf('db'), disksOf('host1')];
+  disks.write(id, 'rows');
+  await poll('refused', async () =>
+    /is a folder.*--size/.test(await refusal('volume snapshot ls db')),
+  );
+  t.regex(await refusal('volume update --size 2T db'), /host1 can spare 1TiB/);
+  // The node's report is out of date.
+  disks.diskBytes = 0;
+  t.regex(await refusal('volume update --size 1G db'), /db is unchanged.*--size none db/);
+  disks.diskBytes = 2 ** 40;
+  await tsctl('volume update --size 1G db');
+  await lab.awaitRunning('db', 1);
+  await tsctl('volume update --size 2G db');
+  await listed(/db +host1 .* of 2GiB/);
+  t.is(disks.read(id), 'rows');
+  t.regex(await refusal('volume update --size 1G db'), /cannot shrink/);
+  t.regex(await refusal('volume update --size none db'), /cannot become a folder/);
+  t.regex(
+    await refusal('volume update --filesystem ext4 db'),
+    /has btrfs, which cannot be changed/,
+  );
+});
+
+test('the scheduler counts the space, and a task waits until there is room', async (t) => {
+  const { lab, tsctl, disksOf } = await cluster(t, 2);
+  const mount = 'type=cluster,source=kv-{{.Task.Slot}},target=/data,volume-size=600G';
+  await tsctl(`service create -d --name kv --replicas 3 --mount ${mount} db:1`);
+  const running = await lab.awaitRunning('kv', 2);
+  t.is(new Set(running.map(({ host }) => host)).size, 2);
+  await poll('the reason is shown', async () =>
+    /too little disk space for volume kv-/.test(await tsctl('service ps --no-trunc kv')),
+  );
+  disksOf('host2').diskBytes *= 2;
+  // Any change of its volumes makes the node report again.
+  const name = (await tsctl('volume ls -q -f node=host2')).trim();
+  await tsctl(`volume update --size 601G ${name}`);
+  await lab.awaitRunning('kv', 3);
+});
+
+test('a standby copy follows a move, is deleted when it is turned off, and is adopted after a loss', async (t) => {
+  const { lab, tsctl, refusal, disksOf, idOf, listed, serve } = await cluster(t, 3);
+  await tsctl('volume create --size 1G --standby-every 1s db');
+  await serve('db', '--constraint node.hostname!=host1 --mount source=db,target=/db');
+  const [{ host: first } = { host: '' }] = await lab.awaitRunning('db', 1);
+  const [id, second] = [await idOf('db'), first === 'host2' ? 'host3' : 'host2'];
+  const standbyOn = (host: string): string | undefined => {
+    const standby = disksOf(host).sized.standbys.get(id);
+    return standby?.snapshots[standby.head];
+  };
+  disksOf(first).write(id, 'one');
+  await poll('it is copied', () => standbyOn(second) === 'one');
+  await listed(new RegExp(`${second}, up to date`));
+  t.regex(
+    await refusal('volume adopt db'),
+    new RegExp(`run 'tsctl volume move db ${second}' instead`),
+  );
+  await tsctl(`volume move db ${second}`);
+  await poll('it is copied back', () => standbyOn(first) === 'one');
+  await tsctl('volume update --standby-every none db');
+  await poll('it is deleted', () => standbyOn(first) === undefined);
+  await poll(
+    'its snapshot is deleted',
+    () => Object.keys(disksOf(second).snapshots(id)).length === 0,
+  );
+  await tsctl('volume update --standby-every 1s db');
+  await listed(new RegExp(`${first}, up to date`));
+  const lost = disksOf(second);
+  await lab.daemon(second).stop();
+  lost.write(id, 'two');
+  await tsctl(`node rm --force ${second}`);
+  await tsctl('volume adopt db');
+  await lab.awaitRunning('db', 1, { hosts: [first] });
+  t.is(disksOf(first).read(id), 'one');
+  t.regex(await tsctl('volume inspect --pretty db'), /^Failover: .* up to \d+ seconds are lost$/m);
+});
