@@ -38,6 +38,8 @@ export async function missingRows(
 /** Inserts numbers sequentially until `stop`. */
 export class Writer {
   readonly acknowledged: number[] = [];
+  /** By number, as `performance.now()`. */
+  readonly acknowledgedAtMs = new Map<number, number>();
   longestGapMs = 0;
   #isStopped = false;
   readonly #done: Promise<void>;
@@ -62,6 +64,7 @@ export class Writer {
     for (let number = first; !this.#isStopped; number++) {
       if ((await sql(address, `insert into rows values (${number})`)) === undefined) continue;
       this.acknowledged.push(number);
+      this.acknowledgedAtMs.set(number, performance.now());
       this.longestGapMs = Math.max(this.longestGapMs, performance.now() - lastMs);
       lastMs = performance.now();
     }
