@@ -103,18 +103,30 @@ export class Machine {
     return local;
   }
 
-  /** What the kernel and systemd have printed, in all boots. */
+  /** What the kernel and systemd have printed, since the power was turned on. */
   console(): string {
     return readFileSync(this.#file('log'), 'utf8');
   }
 
   async boot(): Promise<void> {
     const tap = `tap${this.#number}`;
-    const disk = this.#file('qcow2');
-    const image = (name: string): string => join(this.#image, name);
+    const [base, disk] = [join(this.#image, 'disk'), this.#file('qcow2')];
     await must(outside('ip', 'tuntap', 'add', tap, 'mode', 'tap'));
     await must(outside('ip', 'link', 'set', tap, 'master', 'lan', 'up'));
-    await must(['qemu-img', 'create', '-f', 'qcow2', '-F', 'raw', '-b', image('disk'), disk]);
+    await must(['qemu-img', 'create', '-f', 'qcow2', '-F', 'raw', '-b', base, disk]);
+    await this.powerOn();
+  }
+
+  /** What the machine has not sent to its disk is lost. */
+  async cutPower(): Promise<void> {
+    await must(['sh', '-c', `kill -KILL ${readFileSync(this.#file('pid'), 'utf8')}`]);
+    await run(this.#ssh('ssh', '-O', 'exit', this.address), { timeoutMs });
+  }
+
+  async powerOn(): Promise<void> {
+    const tap = `tap${this.#number}`;
+    const disk = this.#file('qcow2');
+    const image = (name: string): string => join(this.#image, name);
     await must(
       outside(
         ...['qemu-system-x86_64', '-accel', 'tcg', '-cpu', 'Westmere', '-m', '2G'],

@@ -9,6 +9,7 @@ import { must, project } from '../../scripts/steps.ts';
 import { outside, retry } from './machines.ts';
 import type { Machine } from './machines.ts';
 import type { Report, Step } from './report.ts';
+import { assertRebooted, cutPower, growAndRestore, moveWithStandby } from './sized-volumes.ts';
 
 interface Setting {
   readonly report: Report;
@@ -356,6 +357,14 @@ export async function testPackage(setting: Setting): Promise<void> {
   await Promise.all([...web, routed, ...containers, moved]);
 
   // One after the other: each keeps a machine's only processor busy.
+  const grown = report.step('volumes with a size grow, and return to a snapshot', [loaded], () =>
+    growAndRestore(cluster),
+  );
+  await grown;
+  const mirrored = report.step('a volume with a size moves', [loaded], () =>
+    moveWithStandby(cluster),
+  );
+  await mirrored;
   await report.step('doctor host is clean', [installed], () =>
     onEach(hosts, (host) => host.run('tsctl doctor host')),
   );
@@ -397,6 +406,19 @@ export async function testPackage(setting: Setting): Promise<void> {
       await onEach(hosts, proxyProcesses);
     }),
   ]);
+  const remounted = report.step(
+    'volumes with a size come back',
+    [rebooted, grown, mirrored],
+    async () => {
+      await first.forward(socket);
+      await assertRebooted(cluster);
+    },
+  );
+  await report.step(
+    'a power cut loses no synced write, and the standby copy takes over',
+    [remounted],
+    () => cutPower(cluster),
+  );
   if (!setting.isKept)
     await report.step('apt purge leaves nothing', [rebooted], () => onEach(hosts, purge));
 }
