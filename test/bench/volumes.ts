@@ -6,10 +6,10 @@ import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { run } from '#test/_support/command';
 import { Lab } from '#test/_support/lab';
 import { poll } from '#test/_support/poll';
 import type { Row } from './row.ts';
+import { benchSized } from './sized-volumes.ts';
 
 interface Shape {
   readonly name: string;
@@ -64,7 +64,13 @@ async function peakMiB(lab: Lab): Promise<number> {
   return Math.max(...peaks.map(Number)) / 1024;
 }
 
-async function measure(lab: Lab, name: string, { fill, change }: Shape): Promise<Result> {
+/** `size`: for a volume with btrfs; empty = a folder. */
+async function measure(
+  lab: Lab,
+  name: string,
+  { fill, change }: Shape,
+  size = '',
+): Promise<Result> {
   const notes = mkdtempSync(join(tmpdir(), 'tessera-bench-volumes-'));
   const timeOf = (file: string): number =>
     existsSync(join(notes, file)) ? statSync(join(notes, file)).mtimeMs : 0;
@@ -74,11 +80,9 @@ async function measure(lab: Lab, name: string, { fill, change }: Shape): Promise
     await poll('the next task runs', () => timeOf('started') > before, { deadlineMs });
     return timeOf('started') - timeOf('stopped');
   };
-  const inFolder = (folder: string, script: string): Promise<string> =>
-    run(['sh', '-ec', `cd "$0"; ${script}`, folder], { deadlineMs });
   try {
     writeFileSync(join(notes, 'change'), change);
-    await lab.tsctl(['volume', 'create', name]);
+    await lab.tsctl(['volume', 'create', ...(size === '' ? [] : ['--size', size]), name]);
     await lab.tsctl([
       ...['service', 'create', '--name', name, '--stop-grace-period', '2m'],
       ...['--constraint', 'node.hostname!=host1', '--mount', `source=${name},target=/data`],
@@ -86,18 +90,20 @@ async function measure(lab: Lab, name: string, { fill, change }: Shape): Promise
     ]);
     await poll('the task runs', () => timeOf('started') > 0);
     const [{ id }] = JSON.parse(await lab.tsctl(['volume', 'inspect', name])) as [{ id: string }];
-    const dataOn = (host: string): string =>
-      join(lab.stateOf(host), 'tessera/volumes/.cluster', id, '_data');
-    const [from, to] = existsSync(dataOn('host2')) ? ['host2', 'host3'] : ['host3', 'host2'];
-    await inFolder(dataOn(from), `${fill}; cp -a . '${notes}/copy'; sync -f .`);
-    const sizeBytes = Number.parseInt(await inFolder(dataOn(from), 'du -sb .'), 10);
+    const [{ host: from } = { host: '' }] = await lab.awaitRunning(name, 1);
+    const to = from === 'host2' ? 'host3' : 'host2';
+    const data = `/var/lib/tessera/volumes/.cluster/${id}/${size === '' ? '_data' : '_data.mount/data'}`;
+    const inVolume = (script: string): Promise<string> =>
+      lab.exec(from, ['sh', '-ec', `cd "$0"; ${script}`, data], { deadlineMs });
+    await inVolume(`${fill}; cp -a . '${notes}/copy'; sync -f .`);
+    const sizeBytes = Number.parseInt(await inVolume('du -sb .'), 10);
     // Plain rsync compares whole seconds.
     await setTimeout(1_000);
     const restartMs = await downtimeOf(['service', 'update', '--detach', '--force', name]);
     const startedAtMs = performance.now();
-    await inFolder(dataOn(from), `${plainRsync} ./ '${notes}/copy/'`);
+    await inVolume(`${plainRsync} ./ '${notes}/copy/'`);
     const rsyncMs = performance.now() - startedAtMs;
-    await inFolder(notes, 'rm -r copy; sync -f .');
+    await inVolume(`rm -r '${notes}/copy'; sync -f . '${notes}'`);
     const before = await copiedBytes(lab);
     const downMs = await downtimeOf(['volume', 'move', name, to]);
     const sentBytes = (await copiedBytes(lab)) - before;
@@ -142,11 +148,16 @@ export async function bench(): Promise<Row[]> {
     const quarter = await measure(lab, 'quarter', bigFile(256));
     const big = await measure(lab, 'big', bigFile(1024));
     const small = await measure(lab, 'small', smallFiles);
+    const sized = await measure(lab, 'sized', smallFiles, '1G');
+    const [down, peer] = [sized.downMs / 1_000, small.downMs / 1_000];
+    console.log(`  on btrfs: restart ${(sized.restartMs / 1_000).toFixed(2)} s`);
     const name = 'peak memory of tesserad, 1024 / 256 MiB';
     return [
       ...rowsOf(bigFile(1024), big),
       ...rowsOf(smallFiles, small),
       atMost(name, 'MiB', big.peakMiB, quarter.peakMiB, 1.2 * quarter.peakMiB, '1.2 x'),
+      atMost(`${smallFiles.name}: down, btrfs / folder`, 's', down, peer, peer / 2, '0.5 x'),
+      ...(await benchSized(lab)),
     ];
   } finally {
     await lab.close();
