@@ -85,10 +85,12 @@ function dataRisk(nodeId: string, data: NodeData | undefined): string {
   if (data === undefined) return `${unknownData}: try again when the managers are reachable`;
   const copies = onlyCopiesText(data);
   if (copies === '') return '';
-  const advice =
-    data.volumes.length > 0
-      ? `run 'tsctl node drain --wait ${nodeId}' on a manager first`
-      : 'copy what you need from its disk first';
+  const [standby] = data.lastStandbys;
+  let advice = 'copy what you need from its disk first';
+  if (standby !== undefined)
+    advice = `bring the volume's node back first, or run 'tsctl volume adopt ${standby}' on a manager`;
+  if (data.volumes.length > 0)
+    advice = `run 'tsctl node drain --wait ${nodeId}' on a manager first`;
   return `Only this node has ${copies}: ${advice}`;
 }
 

@@ -19,7 +19,8 @@ export function clusterMountsOf(spec: TaskSpec | undefined): readonly Mount[] {
 export function mayHaveData({ id, nodeId, search }: Volume, node: Node): boolean {
   if (search === undefined) return nodeId === node.id;
   const isCandidate = node.description?.volumeReport?.copies.some(
-    ({ volumeId, phase }) => volumeId === id && phase !== CopyPhase.RECEIVING,
+    ({ volumeId, phase, epoch }) =>
+      volumeId === id && (phase === CopyPhase.STANDBY ? epoch > 0 : phase !== CopyPhase.RECEIVING),
   );
   return isCandidate ?? true;
 }

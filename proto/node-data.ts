@@ -21,9 +21,11 @@ function volumesText(names: readonly string[]): string {
 }
 
 /** What only this node has of cluster volumes, e.g. "the data of volume db"; empty = nothing. */
-export function onlyCopiesText({ volumes, keptVolumes }: NodeData): string {
+export function onlyCopiesText({ volumes, keptVolumes, lastStandbys }: NodeData): string {
   const parts: string[] = [];
   if (volumes.length > 0) parts.push(`the data of ${volumesText(volumes)}`);
+  if (lastStandbys.length > 0)
+    parts.push(`the standby copy of ${volumesText(lastStandbys)}, whose data is not at hand`);
   if (keptVolumes.length > 0)
     parts.push(`the data that ${volumesText(keptVolumes)} had before a loss or a restore`);
   return parts.join(', and ');
@@ -31,9 +33,11 @@ export function onlyCopiesText({ volumes, keptVolumes }: NodeData): string {
 
 /** For a node that has left the cluster or was removed; one line each. */
 export function leftDataWarnings(data: NodeData, host: string): readonly string[] {
-  const { localVolumes } = data;
+  const { localVolumes, standbys } = data;
   const local = localVolumes.length === 0 ? '' : `the data of local ${volumesText(localVolumes)}`;
-  return [onlyCopiesText(data), local]
+  const lost = [onlyCopiesText(data), local]
     .filter((text) => text !== '')
     .map((text) => `${text} is no longer in the cluster: it was only on ${host}`);
+  const standby = `the standby copy of ${volumesText(standbys)} was on ${host}: see 'tsctl volume ls' for the new one`;
+  return standbys.length === 0 ? lost : [...lost, standby];
 }

@@ -43,6 +43,18 @@ export function keptCopyLines(volumes: readonly Volume[], node: Node, host: stri
     );
 }
 
+/** A line for each standby copy that is still on the node. The drain does not wait for these. */
+export function standbyLines(volumes: readonly Volume[], node: Node, host: string): string[] {
+  return volumes.flatMap((volume) => {
+    const { standby } = volume;
+    if (standby?.nodeId !== node.id || volume.isRemoving) return [];
+    const name = nameOf(volume);
+    const next =
+      standby.targetId === '' ? standby.error : 'another node does not have a complete one yet';
+    return `the standby copy of volume ${name} is still on ${host}, and ${next}: see 'tsctl why --volume ${name}'`;
+  });
+}
+
 /** A line for each piece of data that does not follow its task. Call it before the drain stops the tasks. */
 export async function stayingData(
   connection: Connection,

@@ -7,7 +7,7 @@ import type { Connection } from '#client/connection';
 import { shortDuration } from '#spec/units';
 import { budgetText, hasZeroBudget, isLeft } from './drain-budgets.ts';
 import { isWanted, serviceOf, budgetAdvice, stateOf } from './drain-budgets.ts';
-import { clusterVolumes, keptCopyLines, whyVolumeLeft } from './drain-volumes.ts';
+import { clusterVolumes, keptCopyLines, standbyLines, whyVolumeLeft } from './drain-volumes.ts';
 import { listNodes, listTasks, taskName, nameOf as volumeName } from '#client/lists';
 import { sortTasks } from '../service/task-list.ts';
 
@@ -125,7 +125,10 @@ export async function followDrain(
         volumes: volumes.filter((volume) => mayHaveData(volume, one.node)),
       }));
       for (const one of found) report(cli, reported, one);
-      kept = all.flatMap(({ node }) => keptCopyLines(volumes, node, nameOf(node)));
+      kept = all.flatMap(({ node }) => [
+        ...keptCopyLines(volumes, node, nameOf(node)),
+        ...standbyLines(volumes, node, nameOf(node)),
+      ]);
       hasData = found.some((one) => one.volumes.length > 0);
       const left = found.filter((one) => one.tasks.length + one.volumes.length > 0);
       if (left.length === 0) break;

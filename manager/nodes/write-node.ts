@@ -32,7 +32,7 @@ import { clusterOf, findNode } from '../objects/refs.ts';
 import type { Store, WriteTransaction } from '../store/types.ts';
 import { requireManagerVersion } from '../store/version-gate.ts';
 import { mayFollow } from '../tasks/task-transitions.ts';
-import { nodeDataOf } from '../volumes/node-data.ts';
+import { adoptionAdvice, nodeDataOf } from '../volumes/node-data.ts';
 import { requireProxyPortsFree } from '../ingress/proxy-ports.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 
@@ -145,14 +145,22 @@ function remove(
       `node ${name} is not down and can't be removed: run 'tsctl leave' on it first, or use --force` +
         (onlyCopies === '' ? '' : `, which loses ${onlyCopies}`),
     );
+  const adoption = adoptionAdvice(tx, node.id);
+  const saving =
+    data.volumes.length === 0 && data.lastStandbys.length > 0
+      ? `start it and run 'tsctl volume adopt ${data.lastStandbys[0]}'`
+      : `start it and run 'tsctl node drain --wait ${name}'`;
   if (onlyCopies !== '' && !request.force)
     throw new ClusterError(
       'FAILED_PRECONDITION',
-      `node ${name} has ${onlyCopies}: start it and run 'tsctl node drain --wait ${name}', or use --force to lose that data`,
+      `node ${name} has ${onlyCopies}: ${saving}, or use --force to lose that data${adoption && `; ${adoption}`}`,
     );
   tx.update('cluster', withRemovedNodes(clusterOf(tx), [node.id], nowMs));
   tx.remove('node', node.id);
-  return { nodeId: node.id, warnings: leftDataWarnings(data, name) };
+  return {
+    nodeId: node.id,
+    warnings: [...leftDataWarnings(data, name), ...(adoption ? [adoption] : [])],
+  };
 }
 
 export async function removeNode(

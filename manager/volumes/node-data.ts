@@ -1,17 +1,45 @@
 /** The data that the cluster loses with a node. */
-import { Node, NodeData, mayHaveData, keepsEarlierData } from '#proto';
+import { Node, NodeData, NodeState } from '#proto';
+import { isPresent, keepsEarlierData, mayHaveData, standbyCopy } from '#proto';
+import type { Volume } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
+
+/** Whether the volume's own node is known to have its data. */
+function isAtHand(tx: ReadTransaction, volume: Volume): boolean {
+  const home = tx.get('node', volume.nodeId);
+  return home?.status?.state === NodeState.READY && isPresent(volume, home);
+}
 
 export function nodeDataOf(tx: ReadTransaction, nodeId: string): NodeData {
   const node = tx.get('node', nodeId) ?? Node.create({ id: nodeId });
   const volumes: string[] = [];
   const keptVolumes: string[] = [];
+  const lastStandbys: string[] = [];
+  const standbys: string[] = [];
   for (const volume of tx.list('volume')) {
     const name = volume.spec?.name ?? volume.id;
     if (volume.isRemoving) continue;
-    if (mayHaveData(volume, node)) volumes.push(name);
-    else if (keepsEarlierData(volume, node)) keptVolumes.push(name);
+    if (mayHaveData(volume, node)) {
+      volumes.push(name);
+      continue;
+    }
+    if (keepsEarlierData(volume, node)) keptVolumes.push(name);
+    // The record may be ahead of the node's report, or have forgotten the copy.
+    const isRecorded = volume.standby?.nodeId === nodeId;
+    const hasStandby = isRecorded || Boolean(standbyCopy(volume, node)?.epoch);
+    if (hasStandby && !isAtHand(tx, volume)) lastStandbys.push(name);
+    else if (isRecorded) standbys.push(name);
   }
   const localVolumes = node.description?.volumes ?? [];
-  return NodeData.create({ volumes, keptVolumes, localVolumes });
+  return NodeData.create({ volumes, keptVolumes, localVolumes, lastStandbys, standbys });
+}
+
+/** E.g. "'tsctl volume adopt db' uses its standby copy", for the volumes of a lost node; empty if none has one. */
+export function adoptionAdvice(tx: ReadTransaction, nodeId: string): string {
+  const [first, ...others] = [...tx.list('volume')].filter(
+    (volume) => volume.nodeId === nodeId && Boolean(volume.standby?.nodeId) && !volume.isRemoving,
+  );
+  if (first === undefined) return '';
+  const more = others.length === 0 ? '' : ` (${others.length} more in 'tsctl volume ls')`;
+  return `'tsctl volume adopt ${first.spec?.name ?? first.id}' uses the standby copy${more}`;
 }

@@ -14351,6 +14351,8 @@ export interface NodeData {
   readonly volumes: readonly string[];
   readonly keptVolumes: readonly string[];
   readonly localVolumes: readonly string[];
+  readonly lastStandbys: readonly string[];
+  readonly standbys: readonly string[];
 }
 export const NodeData: MessageCodec<NodeData> = {
   typeName: 'tessera.v1.NodeData',
@@ -14358,14 +14360,18 @@ export const NodeData: MessageCodec<NodeData> = {
     { name: 'volumes', number: 1, type: 'string', shape: 'list' },
     { name: 'keptVolumes', number: 2, type: 'string', shape: 'list' },
     { name: 'localVolumes', number: 3, type: 'string', shape: 'list' },
+    { name: 'lastStandbys', number: 4, type: 'string', shape: 'list' },
+    { name: 'standbys', number: 5, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { volumes: [], keptVolumes: [], localVolumes: [], ...init };
+    return { volumes: [], keptVolumes: [], localVolumes: [], lastStandbys: [], standbys: [], ...init };
   },
   write(m, w) {
     for (const v of m.volumes) w.uint32(10).string(v);
     for (const v of m.keptVolumes) w.uint32(18).string(v);
     for (const v of m.localVolumes) w.uint32(26).string(v);
+    for (const v of m.lastStandbys) w.uint32(34).string(v);
+    for (const v of m.standbys) w.uint32(42).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -14386,6 +14392,12 @@ export const NodeData: MessageCodec<NodeData> = {
           break;
         case 3:
           m.localVolumes.push(r.string());
+          break;
+        case 4:
+          m.lastStandbys.push(r.string());
+          break;
+        case 5:
+          m.standbys.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -23121,6 +23133,7 @@ export interface HeldCopy {
   readonly disk?: VolumeDisk | undefined;
   readonly usedBytes: number;
   readonly holders: readonly string[];
+  readonly isReadOnly: boolean;
 }
 export const HeldCopy: MessageCodec<HeldCopy> = {
   typeName: 'tessera.v1.HeldCopy',
@@ -23132,9 +23145,10 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
     { name: 'disk', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
     { name: 'usedBytes', number: 6, type: 'uint64', shape: 'one' },
     { name: 'holders', number: 7, type: 'string', shape: 'list' },
+    { name: 'isReadOnly', number: 8, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { volumeId: '', epoch: 0, phase: 0, folder: '', usedBytes: 0, holders: [], ...init };
+    return { volumeId: '', epoch: 0, phase: 0, folder: '', usedBytes: 0, holders: [], isReadOnly: false, ...init };
   },
   write(m, w) {
     if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
@@ -23144,6 +23158,7 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
     if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(42).fork()).ldelim();
     if (m.usedBytes !== 0) w.uint32(48).uint64(safe(m.usedBytes, 'usedBytes'));
     for (const v of m.holders) w.uint32(58).string(v);
+    if (m.isReadOnly !== false) w.uint32(64).bool(m.isReadOnly);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -23176,6 +23191,9 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
           break;
         case 7:
           m.holders.push(r.string());
+          break;
+        case 8:
+          m.isReadOnly = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -8,7 +8,7 @@ import {
   MountKind,
 } from '#proto';
 import { CopyPhase, HeldCopy, NodeDescription, VolumeReport } from '#proto';
-import { ContainerSpec, TaskSpec, TaskStatus, Volume, VolumeSpec } from '#proto';
+import { ContainerSpec, TaskSpec, TaskStatus, Volume, VolumeSpec, VolumeStandby } from '#proto';
 import { NodeSpec, NodeState, TaskState, UpdateNodeResponse } from '#proto';
 import type { Node, Task } from '#proto';
 import { whyLeft } from '#cli/node/drain';
@@ -273,6 +273,15 @@ test('a drain counts the copies that only the node knows of', async (t) => {
     (await tsctl(cluster.daemon, args)).err,
     /volume db had before a loss or a restore stays on host2/,
   );
+});
+
+test('a drain names a standby copy that is still on the node, and does not wait for it', async (t) => {
+  const cluster = new Cluster(ACTIVE);
+  const standby = VolumeStandby.create({ nodeId: 'host2', error: 'no node can take it' });
+  cluster.volumesAt = () => [{ ...volumeOn('host3'), standby }];
+  const { code, err } = await tsctl(cluster.daemon, ['node', 'drain', 'host2', '--wait']);
+  t.is(code, 0);
+  t.regex(err, /standby copy of volume db is still on host2, and no node can take it/);
 });
 
 test('a drain names the data that does not follow its task', async (t) => {

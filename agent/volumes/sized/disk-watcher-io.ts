@@ -1,5 +1,5 @@
 /** Watches the mounted disks of a host: deletes snapshots before they fill one, and tells how full each is. */
-import { realpath, statfs } from 'node:fs/promises';
+import { readFile, realpath, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf } from '#lib';
 import type { Logger, Ms } from '#lib';
@@ -25,6 +25,20 @@ const checkPeriodMs: Ms = 1_000;
 /** Pause after a check that found nothing to delete in a full disk, or failed. */
 const restMs: Ms = 10_000;
 const btrfsMagic = 0x9123_683e;
+
+/** After an error, newer kernels leave ext4 mounted `rw`, and add one of the last two. */
+const readOnlyOptions: ReadonlySet<string> = new Set(['ro', 'emergency_ro', 'shutdown']);
+
+/** Tessera mounts every disk writable, so only an error makes one read-only. */
+async function isReadOnly(root: string): Promise<boolean> {
+  const point = (await realpath(root)).replaceAll(
+    /[ \t\n\\]/g,
+    (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+  const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
+  const options = mounts.map((line) => line.split(' ')).findLast(([, at]) => at === point)?.[3];
+  return options?.split(',').some((option) => readOnlyOptions.has(option)) === true;
+}
 
 export class DiskWatcher {
   readonly #directory: string;
@@ -79,9 +93,13 @@ export class DiskWatcher {
     const last = this.#usedBytes.get(file) ?? 0;
     if (Math.abs(bytes - last) > disk.sizeBytes / 200 || last === 0)
       this.#usedBytes.set(file, bytes);
-    const held = snapshotsOf(await namesIn(root)).filter(({ kind }) => kind === 'copy');
+    const hasFailed = await isReadOnly(root);
+    // A damaged disk must not keep the node from reporting the others.
+    const names = await namesIn(root).catch(() => []);
+    const held = snapshotsOf(names).filter(({ kind }) => kind === 'copy');
     const holders = [...new Set(held.map(({ name }) => name))].toSorted();
-    return { ...copy, disk, usedBytes: this.#usedBytes.get(file) ?? bytes, holders };
+    const usedBytes = this.#usedBytes.get(file) ?? bytes;
+    return { ...copy, disk, usedBytes, holders, isReadOnly: hasFailed };
   }
 
   #watch(file: string): void {

@@ -26,6 +26,8 @@ mount)
   options=loop,noatime,nodiscard
   # Zeroing the tables of inodes would discard them. With checksums it is not needed.
   [ "$type" != ext4 ] || options+=,noinit_itable
+  # By default ext4 goes on writing after an error, and nobody learns of the damage.
+  [ "$type" != ext4 ] || options+=,errors=remount-ro
   mkdir -p "$4"
   mount -t "$type" -o "$options" "$file" "$4"
   # Otherwise every page is cached twice. Not every file system of a host can do it.
