@@ -81,3 +81,4 @@ export type { GenericResources } from './task/generic-resources.ts';
 export type { TaskView } from './task/task-record.ts';
 export { TaskSockets } from './host/task-sockets-io.ts';
 export { SocketRelay } from './session/socket-relay-io.ts';
+export { checkDisks } from './volumes/sized/disk-check-io.ts';

@@ -44,6 +44,7 @@ import {
   VolumeBackups,
   VolumeMover,
   relayAddress,
+  observeVolumes,
   snapshotSchedule,
 } from './volumes/index.ts';
 import { AgentRequestRouter, hostsIn } from './agent-requests/index.ts';
@@ -122,6 +123,7 @@ export class Manager {
     this.#demand = new Demand({ ...options, store: this.store });
     const reported = { images, reportedImages, demand: this.#demand };
     this.#dispatcher = new Dispatcher({ ...options, store: this.store, work, ...reported });
+    observeVolumes({ ...own, isLeader: () => this.isLeader() });
     const { alertSender: sender } = options;
     const managers = (): ReplicationStatus => this.status();
     const alerts =

@@ -46,7 +46,7 @@ export function usageText(usage: VolumeUsage | undefined): string {
 /** While a volume does not change, the time of its standby copy is renewed this seldom. */
 export const idleRecordMs: Ms = 60_000;
 
-function ageText(ageMs: Ms): string {
+export function ageText(ageMs: Ms): string {
   const seconds = Math.max(0, Math.floor(ageMs / 1_000));
   if (seconds < 120) return `${seconds}s`;
   return seconds < 7_200 ? `${Math.floor(seconds / 60)}m` : `${Math.floor(seconds / 3_600)}h`;

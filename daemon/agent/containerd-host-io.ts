@@ -1,6 +1,7 @@
 /** The implementation of `AgentHost` for real hosts: containerd, networks and files. */
 import { join } from 'node:path';
 import {
+  checkDisks,
   hostFiles,
   openNetworkProbe,
   openS3Object,
@@ -57,8 +58,10 @@ export function monitorHost(options: Options, { clock, log, metrics }: Basics): 
 /** For `tsctl doctor host`. */
 export const hostChecker =
   (options: Options) =>
-  async (reported: readonly HostProblem[]): Promise<HostCheck[]> =>
-    hostChecks(await tryHost(options), reported);
+  async (reported: readonly HostProblem[]): Promise<HostCheck[]> => [
+    ...hostChecks(await tryHost(options), reported),
+    await checkDisks(join(options.dataDirectory, 'volumes')),
+  ];
 
 export function containerdHost(options: Options, monitor: HostMonitor): MakeAgentHost {
   return async (basics, signal) => {

@@ -42,6 +42,16 @@ const kinds = {
   'job-failed': kind(0, 'the last run of a job has failed'),
   'job-stuck': kind(10, 'the run of a job makes no progress', { flaps, version: 6 }),
   'volume-missing': kind(5, "a volume's data is gone from its node", { version: 6 }),
+  'volume-filling': kind(5, 'a volume with a size is nearly full', { flaps, version: 7 }),
+  'volume-full': kind(1, 'a volume with a size is full', { flaps, version: 7 }),
+  'volume-read-only': kind(0, "a volume's file system has turned read-only", { version: 7 }),
+  'volume-change-failed': kind(2, 'a volume cannot be grown, restored or cloned', { version: 7 }),
+  'volume-failover': kind(0, 'a volume has lost writes in a failover', { version: 7 }),
+  'standby-behind': kind(2, 'a standby copy is behind, fails or has no node', {
+    flaps,
+    version: 7,
+  }),
+  'snapshot-failed': kind(5, 'the scheduled snapshots of a volume fail', { version: 7 }),
   'backup-failed': kind(1, 'the last backup of a volume has failed'),
   'backup-overdue': kind(60, 'a volume has had no backup for two periods'),
   'certificate-not-renewed': kind(15, 'a certificate is missing or expires soon'),
@@ -61,7 +71,18 @@ const ofServices = [
   'job-failed',
   'job-stuck',
 ] as const;
-const ofVolumes = ['volume-missing', 'backup-failed', 'backup-overdue'] as const;
+const ofVolumes = [
+  'volume-missing',
+  'volume-filling',
+  'volume-full',
+  'volume-read-only',
+  'volume-change-failed',
+  'volume-failover',
+  'standby-behind',
+  'snapshot-failed',
+  'backup-failed',
+  'backup-overdue',
+] as const;
 
 /** The kinds that can fire for each thing that a silence can name. */
 export const kindsFor = {

@@ -23,6 +23,7 @@
  * | `backup-places.ts` | tells whose an archive is, and whether it would survive the volume's node |
  * | `object-store.ts` | finds S3-compatible stores and their credentials |
  * | `transfers.ts` | copies data from node to node |
+ * | `volume-metrics.ts` | exports how full volumes are, and how old their standby copies |
  * | `task-verdict.ts` | tells the orchestrator when tasks must stop because of a move |
  */
 export { archiveKey, backupKey, objectStoreOf } from './object-store.ts';
@@ -30,6 +31,7 @@ export { relayAddress } from './relay-address.ts';
 export { isRestoredInPlace, restoredVolume } from './volume-changes.ts';
 export { NodeTransfers } from './transfers.ts';
 export { VolumeBackups } from './volume-backups.ts';
+export { observeVolumes } from './volume-metrics.ts';
 export { VolumeMover } from './volume-mover.ts';
 export { snapshotSchedule } from './snapshot-schedule.ts';
 export { StandbyLoop } from './standby-loop.ts';

@@ -43,3 +43,30 @@ tests:
       - {series: 'tessera_certificate_expiry_seconds{node="a"}', values: 3600+1800x200}
     alert_rule_test:
       - {alertname: CertificateNotRenewed, eval_time: 3d, exp_alerts: []}
+  - name: a volume that fills and turns read-only, and a standby copy that is idle and then stops
+    interval: 1m
+    input_series:
+      - {series: 'tessera_volume_size_bytes{volume="db"}', values: 100x40}
+      - {series: 'tessera_volume_used_bytes{volume="db"}', values: 85x15 95x25}
+      - {series: 'tessera_volume_read_only{volume="db"}', values: 0x15 1x25}
+      - {series: 'tessera_volume_standby_period_seconds{volume="db"}', values: 10x40}
+      - {series: 'tessera_volume_standby_age_seconds{volume="db"}', values: 70x15 120+60x25}
+    alert_rule_test:
+      - {alertname: VolumeNearlyFull, eval_time: 15m, exp_alerts: []}
+      - {alertname: VolumeReadOnly, eval_time: 15m, exp_alerts: []}
+      - {alertname: StandbyBehind, eval_time: 15m, exp_alerts: []}
+      - alertname: VolumeNearlyFull
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {volume: db}
+            exp_annotations: {summary: "Volume db is nearly full: grow it, or delete files and snapshots."}
+      - alertname: VolumeReadOnly
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {volume: db}
+            exp_annotations: {summary: "The file system of volume db has turned read-only."}
+      - alertname: StandbyBehind
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {volume: db}
+            exp_annotations: {summary: "Volume db has no standby copy of the last 16m 0s."}

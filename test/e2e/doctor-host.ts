@@ -24,7 +24,7 @@ async function findings(): Promise<readonly string[]> {
   const { stdout } = await onHost('tsctl doctor host --format json');
   const { checks } = JSON.parse(stdout) as { readonly checks: readonly Check[] };
   return checks
-    .filter(({ name, result }) => result !== 'ok' && name !== 'wireguard')
+    .filter(({ name, result }) => result !== 'ok' && result !== 'note' && name !== 'wireguard')
     .map(({ name, result }) => `${name} ${result}`);
 }
 

@@ -42,3 +42,19 @@ groups:
         for: 10m
         annotations:
           summary: "Task {{ $labels.service }}.{{ $labels.slot }} on {{ $labels.node }} does not run."
+      - alert: VolumeNearlyFull
+        expr: tessera_volume_used_bytes / tessera_volume_size_bytes > 0.9
+        for: 5m
+        annotations:
+          summary: "Volume {{ $labels.volume }} is nearly full: grow it, or delete files and snapshots."
+      - alert: VolumeReadOnly
+        expr: tessera_volume_read_only == 1
+        for: 1m
+        annotations:
+          summary: "The file system of volume {{ $labels.volume }} has turned read-only."
+      # The age of an unchanged volume's copy is renewed once a minute.
+      - alert: StandbyBehind
+        expr: tessera_volume_standby_age_seconds > 2 * tessera_volume_standby_period_seconds + 90
+        for: 10m
+        annotations:
+          summary: "Volume {{ $labels.volume }} has no standby copy of the last {{ $value | humanizeDuration }}."

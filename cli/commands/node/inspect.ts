@@ -7,12 +7,16 @@ import {
   NodeStateNames,
   ReachabilityNames,
 } from '#proto';
+import type { Volume } from '#proto';
+import { roomText } from '#spec/volume-troubles';
 import { taintText } from '#spec/placement/taint';
 import { genericText, titleCase } from '#spec/units';
 import { nodeRefOf } from '../../cluster/host-commands.ts';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
+import { clusterVolumes } from '../../node/drain-volumes.ts';
 import { pressureWords } from '../../node/pressure.ts';
+import { copyLines } from '../../node/volume-copies.ts';
 import { addFormatFlag } from '../../output/format.ts';
 import { forEach, inspectAll, printableMessage } from '../../output/inspect.ts';
 
@@ -35,7 +39,11 @@ export const command: CommandModule = {
         return (await connection.call(ControlService.getNode, { ref })).node ?? Node.create();
       };
       if (options.pretty === true)
-        await forEach(cli, refs, async (ref) => cli.terminal.out(prettyNode(await get(ref))));
+        await forEach(cli, refs, async (ref) => {
+          const node = await get(ref);
+          const hasCopies = Boolean(node.description?.volumeReport?.copies.length);
+          cli.terminal.out(prettyNode(node, hasCopies ? await clusterVolumes(connection) : []));
+        });
       else
         await inspectAll(cli, options.format, refs, async (ref) =>
           printableMessage(Node, await get(ref)),
@@ -50,7 +58,7 @@ function availabilityWord({ spec }: Node): string {
 }
 
 /** The output of `node inspect --pretty`. */
-function prettyNode(node: Node): string {
+function prettyNode(node: Node, volumes: readonly Volume[]): string {
   const { description, spec, status, managerStatus: manager } = node;
   const lines: (readonly [string, string])[] = [
     ['ID', node.id],
@@ -71,12 +79,14 @@ function prettyNode(node: Node): string {
     ['CPUs', String((description?.resources?.cpuNano ?? 0) / 1e9)],
     ['Memory', humanMemory(description?.resources?.memoryBytes ?? 0)],
     ['Resources', genericText(description?.resources?.generic ?? {})],
+    ['Sized volumes', roomText(node)],
     ['Runtime', `${description?.runtimeName ?? ''} ${description?.runtimeVersion ?? ''}`.trim()],
     ['Engine version', description?.tesseraVersion ?? ''],
     ['Kernel', description?.kernelVersion ?? ''],
   ];
   const taints = (spec?.taints ?? []).map((taint) => ` ${taintText(taint)}`);
   const labels = Object.entries(spec?.labels ?? {}).map(([key, value]) => ` ${key}=${value}`);
+  const copies = copyLines(node, volumes).map((line) => ` ${line}`);
   const words = pressureWords(description);
   const pressures = (description?.pressures ?? []).map(
     ({ what }, at) => ` ${words[at]}, no new tasks are placed here: ${what}`,
@@ -91,6 +101,7 @@ function prettyNode(node: Node): string {
     ...shown,
     ...(labels.length > 0 ? ['Labels:', ...labels] : []),
     ...(taints.length > 0 ? ['Taints:', ...taints] : []),
+    ...(copies.length > 0 ? ['Cluster volumes:', ...copies] : []),
     ...(problems.length + pressures.length > 0 ? ['Problems:', ...pressures, ...problems] : []),
   ].join('\n')}\n\n`;
 }

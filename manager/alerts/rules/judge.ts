@@ -16,6 +16,7 @@ import type { Managers } from './managers.ts';
 import { judgeNode } from './nodes.ts';
 import { judgeService } from './services.ts';
 import type { ServiceFacts } from './services.ts';
+import { judgeSizedVolume } from './sized-volumes.ts';
 import type { TaskTally } from './task-tally.ts';
 import { firingAlert, hostOf } from './verdict.ts';
 import type { Verdicts } from './verdict.ts';
@@ -123,7 +124,8 @@ export async function judge(subject: string, facts: Facts): Promise<Judgement | 
       const volume = tx.get('volume', id);
       if (volume === undefined || volume.isRemoving) return undefined;
       const { name, labels } = volume.spec ?? {};
-      return found(name, judgeVolume(tx, volume, nowMs), labels?.[stackLabel]);
+      const verdicts = judgeSizedVolume(tx, volume, nowMs, judgeVolume(tx, volume, nowMs));
+      return found(name, verdicts, labels?.[stackLabel]);
     }
     case 'certificate': {
       const record = tx.get('certificate', id);

@@ -3,7 +3,7 @@ import { Availability, HostProblemImpact, NodeState, PressureKind, onlyCopiesTex
 import type { HostProblem, Node } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { isStopped, isWanted } from '../../tasks/task-state.ts';
-import { nodeDataOf } from '../../volumes/node-data.ts';
+import { adoptionAdvice, nodeDataOf } from '../../volumes/node-data.ts';
 import { hostOf, namesText, well } from './verdict.ts';
 import type { Verdict, Verdicts } from './verdict.ts';
 
@@ -45,12 +45,13 @@ function nodeDown(tx: ReadTransaction, node: Node): Verdict {
     ran ? `it ran tasks of ${ran}` : 'it ran no tasks',
     ...(stuck ? [`those of ${stuck} have not been replaced`] : []),
   ].join('; ');
+  const adoption = adoptionAdvice(tx, node.id);
   return {
     condition: {
       isCritical: node.spec?.availability !== Availability.DRAIN || waiting.length > 0,
       summary: `node ${host} is down`,
       cause: cause + diskNote(node),
-      remedy: `check the host, its network and its tesserad; if it is gone for good, ${removalText(tx, node)}`,
+      remedy: `check the host, its network and its tesserad; ${adoption && `${adoption}; `}if it is gone for good, ${removalText(tx, node)}`,
       sinceMs: node.status?.changedAtMs,
     },
   };

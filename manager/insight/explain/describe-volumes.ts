@@ -1,27 +1,98 @@
 /** Describes the state of the volumes that a task is waiting for. */
-import { NodeState, TaskState, VolumeMovePhase, isMissing } from '#proto';
-import { clusterVolumesOf } from '#spec/template/task-templates';
+import { durationText, humanMemory } from '#lib';
+import { NodeState, TaskState, VolumeLossAction, VolumeMovePhase } from '#proto';
+import { VolumeOperationKind, diskOf, isMissing } from '#proto';
+import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
+import { operationStates } from '#spec/volume-text';
+import { adoptionText, givenUpOperation, troubleText, troublesOf } from '#spec/volume-troubles';
+import type { VolumeContext } from '#spec/volume-troubles';
 import type { Node, Task, Volume } from '#proto';
 import { shellQuote } from '#scheduler';
-import { stateOf } from '../../tasks/task-state.ts';
+import { isWaitingForNode, stateOf } from '../../tasks/task-state.ts';
 import { copiesOf, searchData } from '../../volumes/find-data.ts';
 import { isLost } from '../../tasks/volume-location.ts';
-import { stopsMax } from '../../volumes/plan-volume.ts';
+import { diskObstacle } from '../../volumes/plan-operation.ts';
+import { lossDelayMs, stopsMax } from '../../volumes/plan-volume.ts';
+import { standbyFor } from '../../volumes/volume-users.ts';
 import { isComplete } from '../../volumes/volume-changes.ts';
 import type { ClusterSnapshot } from '../../objects/cluster-snapshot.ts';
 
-/** One line for each volume that is moving, could not be moved, or whose data is not at hand. */
+/** Nodes that are named for a volume without a place. */
+const obstaclesMax = 3;
+
+const contextOf = (snapshot: ClusterSnapshot): VolumeContext => ({
+  nowMs: snapshot.nowMs,
+  node: (id) => snapshot.node(id),
+});
+
+/** Lines for each volume that moves or changes, is in trouble, has no place, or whose data is not at hand. */
 export function volumeDetails(snapshot: ClusterSnapshot, task: Task): readonly string[] {
   if (stateOf(task) > TaskState.RUNNING) return [];
   return clusterVolumesOf(task).flatMap((name) => {
     const volume = snapshot.image.byName('volume', name);
-    if (volume === undefined) return [];
+    if (volume === undefined) return spaceLines(snapshot, task, name, undefined);
     const text =
       lossText(snapshot, task, volume) ??
       moveText(snapshot, volume) ??
+      operationText(volume) ??
       failureText(snapshot, volume);
-    return text === undefined ? [] : [text];
+    return [
+      ...(text === undefined ? [] : [text]),
+      ...spaceLines(snapshot, task, name, volume),
+      ...troublesOf(volume, contextOf(snapshot)).map(troubleText),
+    ];
   });
+}
+
+function operationText({ spec, operation }: Volume): string | undefined {
+  if (operation === undefined) return undefined;
+  const tasks = operation.isStopping ? 'its tasks start afterwards' : 'its tasks keep running';
+  return `volume ${spec?.name ?? ''} ${operationStates[operation.kind]}; ${tasks}`;
+}
+
+/** Why nodes cannot take a volume with a size that needs one. `volume`: undefined if the task would create it. */
+function spaceLines(
+  snapshot: ClusterSnapshot,
+  task: Task,
+  name: string,
+  volume: Volume | undefined,
+): readonly string[] {
+  const needsNode = volume === undefined || volume.nodeId === '' || volume.move?.nodeId === '';
+  if (!needsNode || !isWaitingForNode(task)) return [];
+  const disk = volume
+    ? (volume.disk ?? diskOf(volume.spec?.storage))
+    : mountDisksOf(task).get(name);
+  if (disk === undefined) return [];
+  const { volumes } = snapshot.view;
+  const roomOn = (node: Node): number =>
+    Math.max(0, (node.description?.volumeReport?.freeBytes ?? 0) - volumes.pendingBytes(node));
+  const others = [...snapshot.image.list('node')].filter(
+    ({ id, status }) =>
+      status?.state === NodeState.READY && id !== volume?.nodeId && id !== volume?.standby?.nodeId,
+  );
+  const lacks = others.flatMap((node) => diskObstacle(node, disk, 0) ?? []);
+  const [largest] = others
+    .filter((node) => diskObstacle(node, disk, 0) === undefined && roomOn(node) < disk.sizeBytes)
+    .toSorted((a, b) => roomOn(b) - roomOn(a));
+  const lines = lacks.slice(0, obstaclesMax);
+  if (largest === undefined) return lines;
+  const smaller =
+    volume?.nodeId === '' ? `, or run 'tsctl volume update --size SIZE ${shellQuote(name)}'` : '';
+  return [
+    ...lines,
+    `volume ${name} needs ${humanMemory(disk.sizeBytes)}, and ${snapshot.nodeName(largest.id)} can spare ${humanMemory(roomOn(largest))}: free disk space ('tsctl image prune'), add a node${smaller}`,
+  ];
+}
+
+/** What happens by itself to a lost volume that has a standby copy. */
+function failoverPlan(snapshot: ClusterSnapshot, task: Task, volume: Volume): string {
+  const waiting = `its data has been away for ${durationText(lossDelayMs)}`;
+  const service = snapshot.image.get('service', task.serviceId);
+  if (service?.spec?.volumeLoss !== VolumeLossAction.STANDBY)
+    return `; with 'tsctl service update --on-volume-loss standby ${shellQuote(task.serviceName)}' the standby copy is used by itself once ${waiting}`;
+  return standbyFor(snapshot.image, task, volume) === undefined
+    ? '; the standby copy is not used by itself, because its node lacks another volume of the task'
+    : `; the standby copy is used by itself once ${waiting}`;
 }
 
 /** What is wrong, and what brings the data back, if anything can. */
@@ -29,6 +100,9 @@ type Loss = readonly [problem: string, remedy?: string];
 
 function lossText(snapshot: ClusterSnapshot, task: Task, volume: Volume): string | undefined {
   if (stateOf(task) >= TaskState.READY) return undefined;
+  // A clone that has failed never had data.
+  if (givenUpOperation(volume, contextOf(snapshot))?.kind === VolumeOperationKind.CLONE)
+    return undefined;
   const nodes = [...snapshot.image.list('node')];
   const loss =
     volume.search === undefined ? lossOf(snapshot, volume) : searchOf(snapshot, volume, nodes);
@@ -39,14 +113,17 @@ function lossText(snapshot: ClusterSnapshot, task: Task, volume: Volume): string
     (one) => isComplete(one) && one.node.status?.state === NodeState.READY,
   );
   const host = copy && snapshot.nodeName(copy.node.id);
+  const adoption = adoptionText(volume, contextOf(snapshot));
   const ways = [
     remedy,
+    adoption,
     host &&
       `use the copy on ${host}, which may be older ('tsctl volume adopt ${shellQuote(name)} ${shellQuote(host)}')`,
     `restore a backup ('tsctl volume restore ${shellQuote(name)} FILE')`,
     `or start empty ('tsctl service update --on-volume-loss empty ${shellQuote(task.serviceName)}')`,
   ];
-  return `volume ${name} ${problem}: ${ways.filter((way) => way !== undefined).join(', ')}`;
+  const plan = adoption && !volume.search ? failoverPlan(snapshot, task, volume) : '';
+  return `volume ${name} ${problem}: ${ways.filter((way) => way !== undefined).join(', ')}${plan}`;
 }
 
 function lossOf(snapshot: ClusterSnapshot, volume: Volume): Loss | undefined {

@@ -26,6 +26,7 @@ import { judgeDependency } from '../../orchestrator/dependencies.ts';
 import { restartDetails } from './describe-restarts.ts';
 import { describeState } from './describe-state.ts';
 import type { TaskInSlot } from './describe-state.ts';
+import { volumeDetails } from './describe-volumes.ts';
 
 /** Maximum reasons in one answer; a note counts the others. */
 const reasonsMax = 20;
@@ -47,6 +48,8 @@ export async function explainService(
   const slots = isHalted(service) ? new Map<string, Task[]>() : slotsOf(snapshot, service);
   const groups = new Map<string, TaskGroup>();
   const restarted: TaskInSlot[] = [];
+  /** About the volumes of running tasks, which get no explanation of their own. */
+  const ofVolumes = new Set<string>();
   let running = 0;
   let wanted = 0;
   for (const slot of slots.values()) {
@@ -56,6 +59,8 @@ export async function explainService(
     const serving = live.find((task) => isRunning(task) && !isOnLostNode(snapshot, task));
     if (serving !== undefined) {
       running++;
+      if (ofVolumes.size < reasonsMax)
+        for (const line of volumeDetails(snapshot, serving)) ofVolumes.add(line);
       if (serving.restartCount > 0) restarted.push({ task: serving, slot });
     } else {
       const newest = slot[slot.length - 1];
@@ -69,7 +74,11 @@ export async function explainService(
     const slot = slots.get(slotKeyOf(task)) ?? [task];
     explanations.push(await explainTask(snapshot, task, { alike: group, slot }));
   }
-  const notes = [...(await notesOn(snapshot, service)), ...restartNotes(snapshot, restarted)];
+  const notes = [
+    ...(await notesOn(snapshot, service)),
+    ...restartNotes(snapshot, restarted),
+    ...ofVolumes,
+  ];
   if (sorted.length > reasonsMax)
     notes.push(`${sorted.length - reasonsMax} more reasons are not shown`);
   return ExplainPlacementResponse.create({
