@@ -2,7 +2,17 @@
 import { isIdle } from '#client/routes/findings';
 import { CertificateSource, CertificateState, MountKind, NodeState, isMissing } from '#proto';
 import type { CertificateStatus, ContainerSpec, Node, RouteStatus, Service, Volume } from '#proto';
-import { nameOf } from './objects.ts';
+import { VolumeOperationKind, heldCopy } from '#proto';
+import { operationText, standbyText } from '#spec/volume-text';
+import {
+  fullShare,
+  givenUpOperation,
+  nearlyFullShare,
+  standbyTrouble,
+  usedShare,
+} from '#spec/volume-troubles';
+import type { VolumeContext } from '#spec/volume-troubles';
+import { hostnameOf, nameOf } from './objects.ts';
 import type { State } from './tone.ts';
 
 /** With a sentence about it, which may be empty. */
@@ -10,20 +20,61 @@ export type Noted = State & { readonly note: string };
 
 const noted = (tone: State['tone'], text: string, note = ''): Noted => ({ tone, text, note });
 
+const operationWords: Readonly<Record<VolumeOperationKind, string>> = {
+  [VolumeOperationKind.GROW]: 'Growing',
+  [VolumeOperationKind.CONVERT]: 'Converting',
+  [VolumeOperationKind.RESTORE_SNAPSHOT]: 'Restoring',
+  [VolumeOperationKind.CLONE]: 'Cloning',
+  [VolumeOperationKind.USE_STANDBY]: 'Preparing',
+};
+
+export function fillTone(volume: Volume, node: Node | undefined): State['tone'] {
+  const share = usedShare(volume, node) ?? 0;
+  if (share >= fullShare) return 'bad';
+  return share >= nearlyFullShare ? 'warn' : 'busy';
+}
+
 /** `node`: the one that has its data. */
-export function volumeState(volume: Volume, node: Node | undefined): Noted {
-  const { isRemoving, search, move, nodeId, spec } = volume;
+export function volumeState(volume: Volume, node: Node | undefined, nowMs = Date.now()): Noted {
+  const { isRemoving, search, move, nodeId, spec, operation } = volume;
   if (isRemoving) return noted('idle', 'Removing');
   if (search !== undefined) return noted('warn', 'Searching', 'its newest copy is not known yet');
   if (nodeId === '')
     return Object.keys(spec?.options ?? {}).length > 0
       ? noted('ok', 'External', 'each node mounts it')
       : noted('idle', 'Not used yet');
-  if (isMissing(volume, node)) return noted('bad', 'Data missing');
+  const hasFailed = givenUpOperation(volume, { nowMs, node: () => node }) !== undefined;
+  const failure = hasFailed ? operationText(volume) : '';
+  if (isMissing(volume, node)) return noted('bad', 'Data missing', failure);
   if (node === undefined) return noted('bad', 'Node removed');
   if (node.status?.state === NodeState.DOWN) return noted('bad', 'Node down');
   if (move !== undefined) return noted(move.error === '' ? 'busy' : 'warn', 'Moving', move.error);
-  return noted('ok', 'Ready');
+  if (operation !== undefined)
+    return noted(
+      operation.error ? 'warn' : 'busy',
+      operationWords[operation.kind],
+      operation.error,
+    );
+  if (heldCopy(volume, node)?.isReadOnly === true)
+    return noted('bad', 'Read-only', 'after an error');
+  const fill = fillTone(volume, node);
+  if (fill !== 'busy') return noted(fill, fill === 'bad' ? 'Full' : 'Nearly full', failure);
+  if (hasFailed) return noted('warn', 'Change failed', failure);
+  const snapshotError = spec?.storage?.snapshotPeriodMs ? volume.lastSnapshot?.error : '';
+  return snapshotError ? noted('warn', 'Snapshots failing', snapshotError) : noted('ok', 'Ready');
+}
+
+/** Undefined if the volume needs no standby copy. */
+export function standbyState(volume: Volume, context: VolumeContext): Noted | undefined {
+  const hostOf = (id: string): string => {
+    const node = context.node(id);
+    return node === undefined ? id : hostnameOf(node);
+  };
+  const text = standbyText(volume, context.nowMs, hostOf);
+  if (text === '') return undefined;
+  const { nodeId = '', error = '' } = volume.standby ?? {};
+  const calm = nodeId === '' ? 'busy' : 'ok';
+  return noted(standbyTrouble(volume, context) ? 'warn' : calm, text, error);
 }
 
 /** A backup is overdue once a whole further period has passed. */

@@ -18,6 +18,7 @@ export const paths = {
   node: (ref: string): string => address(['nodes', ref]),
   /** `label`: as for `tsctl simulate --lose`. */
   loss: (label: string): string => address(['simulate'], { lose: label }),
+  volume: (name: string): string => address(['volumes', name]),
   task: (id: string): string => address(['tasks', id]),
   /** `task` is an id, and comes with its `service`. */
   logs: (of: { stack?: string; service?: string; task?: string }): string => address(['logs'], of),

@@ -124,7 +124,7 @@ export function pathOfObject({ type, id, name }: Problem['object']): string {
     case 'node':
       return paths.node(id);
     case 'volume':
-      return paths.list('volumes', name);
+      return paths.volume(name);
     case 'certificate':
       return paths.list('routes', name);
     case 'channel':

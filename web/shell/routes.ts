@@ -32,6 +32,7 @@ export const routes: readonly Route[] = [
   { pattern: '/jobs', load: () => import('../views/data/jobs.tsx') },
   { pattern: '/routes', load: () => import('../views/data/routes.tsx') },
   { pattern: '/volumes', load: () => import('../views/data/volumes.tsx') },
+  { pattern: '/volumes/:name', load: () => import('../views/data/volume.tsx') },
   { pattern: '/secrets', load: () => import('../views/data/secrets.tsx') },
   { pattern: '/alerts', load: () => import('../views/activity/alerts.tsx') },
   { pattern: '/events', load: () => import('../views/activity/events.tsx') },

@@ -1,12 +1,14 @@
-/** The cluster's volumes: where their data is, and when it was last backed up. */
+/** The cluster's volumes: where their data is, how full they are, and when it was last backed up. */
 import type { JSX } from 'preact';
 import { durationText } from '#lib';
 import type { Volume, VolumeBackupPolicy } from '#proto';
+import { usedShare } from '#spec/volume-troubles';
 import { live } from '../../api/index.ts';
 import { counted, memoryText } from '../../model/format.ts';
 import { backupState, usersOf, volumeState, volumeUsers } from '../../model/inventory.ts';
 import type { Noted } from '../../model/inventory.ts';
 import { nameOf } from '../../model/objects.ts';
+import { paths } from '../../model/paths.ts';
 import { sortedBy } from '../../model/rows.ts';
 import { rankOf } from '../../model/tone.ts';
 import { nodesById } from '../../ui/cluster.ts';
@@ -18,6 +20,7 @@ import { Empty } from '../../ui/states.tsx';
 import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
 import { Command, Time } from '../../ui/text.tsx';
+import { Fill, Standby } from './volume-cells.tsx';
 
 interface Row {
   readonly name: string;
@@ -55,7 +58,14 @@ const columns: readonly Column<Row>[] = [
   {
     title: 'Name',
     sort: ({ name }) => name,
-    cell: ({ name }) => <span class="name clip">{name}</span>,
+    cell: ({ name, volume }) =>
+      volume.isRemoving ? (
+        <span class="name clip">{name}</span>
+      ) : (
+        <a class="name clip" href={paths.volume(name)}>
+          {name}
+        </a>
+      ),
   },
   {
     title: 'State',
@@ -73,6 +83,13 @@ const columns: readonly Column<Row>[] = [
       </Lines>
     ),
   },
+  {
+    title: 'Size',
+    isWideOnly: true,
+    sort: ({ volume }) => -(usedShare(volume, live.nodes.value.get(volume.nodeId)) ?? 0),
+    cell: ({ volume }) => <Fill volume={volume} />,
+  },
+  { title: 'Standby copy', isWideOnly: true, cell: ({ volume }) => <Standby volume={volume} /> },
   { title: 'Used by', isWideOnly: true, cell: ({ users }) => <ServiceLinks names={users} /> },
   {
     title: 'Last backup',

@@ -1,7 +1,8 @@
 /** One node: its problems, what it uses, and what is on it. */
 import type { JSX } from 'preact';
 import { NodeRole, NodeState, TaintEffectNames } from '#proto';
-import type { Node } from '#proto';
+import type { Node, Volume } from '#proto';
+import { roomText } from '#spec/volume-troubles';
 import { can, live, useNodeTasks } from '../../api/index.ts';
 import { counted, cpuText, memoryText, sentence } from '../../model/format.ts';
 import { nameOf } from '../../model/objects.ts';
@@ -35,11 +36,22 @@ function Tasks({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
+function VolumeLinks({ volumes }: { readonly volumes: readonly Volume[] }): JSX.Element {
+  return (
+    <span class="row">
+      {volumes.map(nameOf).map((name) => (
+        <a href={paths.volume(name)}>{name}</a>
+      ))}
+    </span>
+  );
+}
+
 function Details({ node }: { readonly node: Node }): JSX.Element {
   const { description: about, spec } = node;
-  const volumes = [...live.volumes.value.values()]
-    .filter(({ nodeId }) => nodeId === node.id)
-    .map(nameOf);
+  const all = [...live.volumes.value.values()].filter(({ isRemoving }) => !isRemoving);
+  const volumes = all.filter(({ nodeId }) => nodeId === node.id);
+  const standbys = all.filter(({ standby }) => standby?.nodeId === node.id);
+  const room = roomText(node);
   return (
     <Section title="Details">
       <div class="card padded">
@@ -55,13 +67,9 @@ function Details({ node }: { readonly node: Node }): JSX.Element {
                   `${key}${value && `=${value}`} (${TaintEffectNames[effect]?.toLowerCase().replaceAll('_', ' ')})`,
               )
               .join(', '),
-            Volumes: volumes.length > 0 && (
-              <span class="row">
-                {volumes.map((name) => (
-                  <a href={paths.list('volumes', name)}>{name}</a>
-                ))}
-              </span>
-            ),
+            Volumes: volumes.length > 0 && <VolumeLinks volumes={volumes} />,
+            'Standby copies': standbys.length > 0 && <VolumeLinks volumes={standbys} />,
+            'Sized volumes': room && <Message text={room} />,
             System: [about?.operatingSystem, about?.kernelVersion, about?.platform?.architecture]
               .filter(Boolean)
               .join(', '),

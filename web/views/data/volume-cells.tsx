@@ -1,0 +1,42 @@
+/** How full a volume is and how old its standby copy, for the list and for the volume's own page. */
+import type { JSX } from 'preact';
+import type { Volume } from '#proto';
+import { usageOf } from '#spec/volume-text';
+import type { VolumeContext } from '#spec/volume-troubles';
+import { live } from '../../api/index.ts';
+import { memoryText, percentText } from '../../model/format.ts';
+import { fillTone, standbyState } from '../../model/inventory.ts';
+import { NotedStatus } from '../../ui/list.tsx';
+import { Bar } from '../../ui/meters.tsx';
+import { nowMs } from '../../ui/text.tsx';
+
+interface Props {
+  readonly volume: Volume;
+}
+
+export const contextAt = (atMs: number): VolumeContext => ({
+  nowMs: atMs,
+  node: (id) => live.nodes.value.get(id),
+});
+
+export function Fill({ volume }: Props): JSX.Element {
+  const node = live.nodes.value.get(volume.nodeId);
+  const usage = usageOf(volume, node);
+  if (usage === undefined) return <span class="muted">No limit</span>;
+  const { sizeBytes, usedBytes } = usage;
+  if (usedBytes === undefined) return <>{memoryText(sizeBytes)}</>;
+  return (
+    <span class="fill">
+      <span>
+        {memoryText(usedBytes)} of {memoryText(sizeBytes)}{' '}
+        <span class="muted">{percentText(usedBytes, sizeBytes)}</span>
+      </span>
+      <Bar part={usedBytes} whole={sizeBytes} tone={fillTone(volume, node)} />
+    </span>
+  );
+}
+
+export function Standby({ volume }: Props): JSX.Element {
+  const state = standbyState(volume, contextAt(nowMs.value));
+  return state === undefined ? <span class="muted">–</span> : <NotedStatus {...state} />;
+}
