@@ -198,6 +198,7 @@ const stackCommands: readonly LeafCommand[] = [
     'Revert a stack to an earlier deployment',
     () => import('./commands/stack/rollback.ts'),
   ),
+  leaf('clone', 'Copy a stack with its data', () => import('./commands/stack/clone.ts')),
   leaf('stop', 'Stop all services of a stack', () => import('./commands/stack/stop.ts')),
   leaf('start', 'Start a stopped stack', () => import('./commands/stack/start.ts')),
   leaf('restart', 'Stop a stack and start it again', () => import('./commands/stack/restart.ts')),

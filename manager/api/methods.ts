@@ -119,6 +119,7 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   readStackSecrets: read('stack', 'lookup', 'deployer', sensitive),
   deployStack: write('stack', 'deploy', 'deployer'),
   rollbackStack: write('stack', 'rollback', 'deployer'),
+  cloneStack: write('stack', 'clone', 'deployer'),
   removeStack: write('stack', 'remove', 'deployer'),
   planChanges: read('plan', 'create', 'deployer'),
   applyPlan: write('plan', 'apply', 'deployer'),

@@ -112,12 +112,13 @@ function grantText({ role, stackPattern, hasHostAccess }: Grant): string {
   return `${RoleNames[role]?.toLowerCase() ?? role}${stacks}${hasHostAccess ? ' with host' : ''}`;
 }
 
-function detailOf(named: Named): string {
+function detailOf(named: Named, method = ''): string {
   const { start, grants, rollback, toRevision = 0 } = named;
   if (named.objectRef !== undefined) return silenceDetail(named);
   if (start !== undefined) return execDetail(start);
   if (toRevision > 0) return `rolled back to revision ${toRevision}`;
   if (rollback === true) return 'rolled back';
+  if (method.startsWith('clone')) return `as ${named.name ?? ''}`;
   return Array.isArray(grants) ? (grants as Grant[]).slice(0, 16).map(grantText).join(', ') : '';
 }
 
@@ -222,6 +223,6 @@ export function describeCall(
     address: cleaned(context.address),
     method: method.charAt(0).toUpperCase() + method.slice(1),
     object: cleaned(`${resource} ${nameIn(tx, resource, named)}`.trim()),
-    detail: cleaned(resource === 'auth-rule' ? ruleDetail(tx, given) : detailOf(named)),
+    detail: cleaned(resource === 'auth-rule' ? ruleDetail(tx, given) : detailOf(named, method)),
   };
 }

@@ -1,8 +1,8 @@
 /** Networks, volumes, secrets and configs that are offered to other stacks on purpose. Pure. */
+import { sharingLabel } from '#spec/stack-label';
 import { matchesStack } from '../auth/grants.ts';
 
-/** Its value lists stack names or patterns, separated by commas. */
-export const sharingLabel = 'tessera.io/shared-with';
+export { sharingLabel };
 
 /** `stack` is the name of a stack, or the pattern of a grant. */
 export function isSharedWith(

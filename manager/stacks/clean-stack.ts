@@ -9,6 +9,7 @@ import {
   StackSpec,
   StackState,
   StackStatus,
+  VolumeOperationKind,
 } from '#proto';
 import type { Config, Network, Secret, Service, Stack, StackRevision, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
@@ -239,6 +240,13 @@ const usersOf = (tx: ReadTransaction, volume: Volume): readonly Service[] =>
 const isOutliving = (service: Service, stack: string): boolean =>
   service.spec?.labels[stackLabel] !== stack || isKept(service);
 
+/** Whether a clone of it has yet to get its data. */
+const isBeingCloned = (tx: ReadTransaction, { id }: Volume): boolean =>
+  [...(tx.unscoped ?? tx).list('volume')].some(
+    ({ operation, isRemoving }) =>
+      !isRemoving && operation?.kind === VolumeOperationKind.CLONE && operation.sourceId === id,
+  );
+
 const filesOfStack = (tx: ReadTransaction, kind: FileKind, stack: string): (Secret | Config)[] =>
   [...tx.list(kind)].filter((file) => !file.isReplaced && isOfStack(file, stack));
 
@@ -325,15 +333,14 @@ function removeObjects(
     if (++changes > changesPerStep) return 'more';
     tx.remove('network', network.id);
   }
-  const result = isDone ? 'done' : 'waiting';
-  if (stack.deployment?.removesVolumes !== true) return result;
-  for (const volume of tx.list('volume')) {
+  for (const volume of stack.deployment?.removesVolumes === true ? tx.list('volume') : []) {
     if (volume.isRemoving || !isOfStack(volume, name) || isKept(volume)) continue;
     if (servicesMounting(tx, volume).length > 0) continue;
-    if (++changes > changesPerStep) return 'more';
-    tx.update('volume', { ...volume, isRemoving: true });
+    if (isBeingCloned(tx, volume)) isDone = false;
+    else if (++changes > changesPerStep) return 'more';
+    else tx.update('volume', { ...volume, isRemoving: true });
   }
-  return result;
+  return isDone ? 'done' : 'waiting';
 }
 
 /** The objects that are kept when the stack is removed, and why; one line each. */
@@ -367,8 +374,12 @@ export function usedByOthers(
   for (const network of tx.list('network'))
     if (isOfStack(network, stack))
       note('network', network.spec?.name ?? '', tx.byIndex('service', 'network', network.id));
-  for (const volume of removesVolumes ? volumesOfStack(tx, stack) : [])
-    note('volume', volume.spec?.name ?? '', usersOf(tx, volume));
+  for (const volume of removesVolumes ? volumesOfStack(tx, stack) : []) {
+    const name = volume.spec?.name ?? '';
+    note('volume', name, usersOf(tx, volume));
+    if (isBeingCloned(tx, volume))
+      lines.push(`volume ${name} is being cloned: the removal waits until that is done`);
+  }
   for (const name of removesVolumes ? localVolumesOf(tx, stack) : [])
     lines.push(
       `local volume ${name} stays on its nodes: an admin can remove it with 'tsctl volume rm --local ${name}'`,
@@ -410,6 +421,8 @@ export function removeLeftVolumes(
     if (isKept(volume)) lines.push(keptLine('volume', volume));
     else if (user !== undefined)
       lines.push(`volume ${volume.spec?.name ?? ''} stays, because it is in use by ${user}`);
+    else if (isBeingCloned(tx, volume))
+      lines.push(`volume ${volume.spec?.name ?? ''} stays, because it is being cloned`);
     else if (++changes <= changesPerStep) tx.update('volume', { ...volume, isRemoving: true });
   }
   for (const secret of volumesOfStack(tx, stack).length === 0 ? secrets : []) {

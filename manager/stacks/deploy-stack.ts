@@ -50,6 +50,8 @@ export interface Deployment {
   readonly spec: StackSpec;
   /** Digests that were resolved for it. */
   readonly found: readonly ImageDigest[];
+  /** Digests for single services, by their names, in place of `found`. */
+  readonly pinned?: ReadonlyMap<string, readonly ImageDigest[]>;
   /** The revision that it is based on. */
   readonly revision?: number | undefined;
   readonly isPruning: boolean;
@@ -221,6 +223,7 @@ export function deployStack(
     {
       spec,
       digestsOf: (one, present) =>
+        deployment.pinned?.get(one.name) ??
         serviceDigests(one, present?.imageDigests ?? [], services, found),
       removed,
     },

@@ -2,6 +2,7 @@
  * Stacks: services deployed as one, with what they need. Owns the tables `stack` and `stackRevision`.
  */
 export { removeListed, servicesOfStack } from './apply-stack.ts';
+export { cloneStack, keptApart } from './clone/clone-stack.ts';
 export { deployStack, withKeptFiles } from './deploy-stack.ts';
 export { manifestSecrets } from './namespaces.ts';
 export { stackImagesToResolve } from './stack-images.ts';

@@ -76,11 +76,15 @@ export class StackLoop implements LeaderLoop {
     if (events.some((event) => this.#isOfInterest(event))) this.#loop.trigger();
   }
 
-  #isOfInterest({ table, object }: StoreEvent): boolean {
+  #isOfInterest({ table, object, old }: StoreEvent): boolean {
     if (table === 'stack') return true;
     if (this.#open.size === 0) return false;
     if (table === 'service') return this.#open.has(object.spec?.labels[stackLabel] ?? '');
-    if (table === 'volume') return this.#open.has(object.spec?.labels[stackLabel] ?? '');
+    // A removal may wait for a clone outside the stack.
+    if (table === 'volume')
+      return (
+        Boolean(old?.operation?.sourceId) || this.#open.has(object.spec?.labels[stackLabel] ?? '')
+      );
     // A global service needs a task on each node.
     return table === 'task' ? this.#open.has(object.labels[stackLabel] ?? '') : table === 'node';
   }

@@ -116,6 +116,15 @@ export function restoreStackData(
 
 /** FAILED_PRECONDITION while a rollback restores the stack's data. */
 export function requireNoRestore(tx: ReadTransaction, stack: string): void {
+  const copy = volumesOfStack(tx, stack).find(
+    ({ operation }) =>
+      operation?.stack === stack && operation.kind !== VolumeOperationKind.RESTORE_SNAPSHOT,
+  );
+  if (copy !== undefined)
+    throw new ClusterError(
+      'FAILED_PRECONDITION',
+      `volume ${nameOf(copy)} is still being cloned: try again when that is done, or give up with 'tsctl stack rm --volumes ${stack}'`,
+    );
   const volume = volumesOfStack(tx, stack).find(
     ({ operation }) =>
       operation?.kind === VolumeOperationKind.RESTORE_SNAPSHOT &&

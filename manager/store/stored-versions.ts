@@ -133,6 +133,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Volume.failover': 7,
   'TaskVolume.disk': 7,
   'TaskVolume.snapshot': 7,
+  'Stack.origin': 7,
   'StackRevision.snapshot': 7,
   'StackRevision.snapshotVolumeIds': 7,
 };

@@ -11,7 +11,7 @@ const marks = new RegExp(`${markSlot}|${markSlot - 1}`, 'g');
 
 /** The slot whose task mounts the cluster volume under `spec`, even beyond the replica count; undefined = none. */
 export function slotMounting(
-  { id: serviceId }: Service,
+  { id: serviceId }: Pick<Service, 'id'>,
   spec: ServiceSpec | undefined,
   name: string,
 ): number | undefined {

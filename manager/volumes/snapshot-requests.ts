@@ -124,7 +124,7 @@ function nodeForClone(tx: ReadTransaction, { source, node }: Clone, home: Node):
 export function beginClone(
   tx: WriteTransaction,
   clone: Clone,
-  request: { readonly id: string; readonly startedAtMs: Ms },
+  request: Omit<Restore, 'snapshot'>,
 ): void {
   const { id, spec, source } = clone;
   const home = sourceOf(tx, source);

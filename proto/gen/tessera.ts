@@ -36546,6 +36546,7 @@ export interface Stack {
   readonly lastGoodRevision: number;
   readonly deployment?: StackDeployment | undefined;
   readonly runStatus?: StackRunStatus | undefined;
+  readonly origin?: StackOrigin | undefined;
 }
 export const Stack: MessageCodec<Stack> = {
   typeName: 'tessera.v1.Stack',
@@ -36558,6 +36559,7 @@ export const Stack: MessageCodec<Stack> = {
     { name: 'lastGoodRevision', number: 6, type: 'uint32', shape: 'one' },
     { name: 'deployment', number: 7, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackDeployment as MessageCodec<never> },
     { name: 'runStatus', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackRunStatus as MessageCodec<never> },
+    { name: 'origin', number: 710, type: 'object', shape: 'one', message: (): MessageCodec<never> => StackOrigin as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', name: '', revision: 0, lastGoodRevision: 0, ...init };
@@ -36571,6 +36573,7 @@ export const Stack: MessageCodec<Stack> = {
     if (m.lastGoodRevision !== 0) w.uint32(48).uint32(m.lastGoodRevision);
     if (m.deployment !== undefined) StackDeployment.write(m.deployment, w.uint32(58).fork()).ldelim();
     if (m.runStatus !== undefined) StackRunStatus.write(m.runStatus, w.uint32(66).fork()).ldelim();
+    if (m.origin !== undefined) StackOrigin.write(m.origin, w.uint32(5682).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -36607,6 +36610,9 @@ export const Stack: MessageCodec<Stack> = {
         case 8:
           m.runStatus = StackRunStatus.read(r, r.uint32() + r.pos);
           break;
+        case 710:
+          m.origin = StackOrigin.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -36616,6 +36622,87 @@ export const Stack: MessageCodec<Stack> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return Stack.read(r, r.len);
+  },
+};
+
+export interface StackOrigin {
+  readonly stack: string;
+  readonly names: Readonly<Record<string, string>>;
+  readonly hosts: Readonly<Record<string, string>>;
+  readonly ports: readonly number[];
+  readonly shared: readonly string[];
+}
+export const StackOrigin: MessageCodec<StackOrigin> = {
+  typeName: 'tessera.v1.StackOrigin',
+  fields: [
+    { name: 'stack', number: 1, type: 'string', shape: 'one' },
+    { name: 'names', number: 2, type: 'string', shape: 'map' },
+    { name: 'hosts', number: 3, type: 'string', shape: 'map' },
+    { name: 'ports', number: 4, type: 'uint32', shape: 'list' },
+    { name: 'shared', number: 5, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { stack: '', names: {}, hosts: {}, ports: [], shared: [], ...init };
+  },
+  write(m, w) {
+    if (m.stack !== '') w.uint32(10).string(m.stack);
+    for (const [k, v] of Object.entries(m.names)) {
+      const e = w.uint32(18).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    for (const [k, v] of Object.entries(m.hosts)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    if (m.ports.length > 0) {
+      w.uint32(34).fork();
+      for (const v of m.ports) w.uint32(v);
+      w.ldelim();
+    }
+    for (const v of m.shared) w.uint32(42).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(StackOrigin.write, m);
+  },
+  read(r, end) {
+    const m = StackOrigin.create() as Mutable<StackOrigin>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.stack = r.string();
+          break;
+        case 2:
+          readMapEntry(r, m.names, '', () => r.string());
+          break;
+        case 3:
+          readMapEntry(r, m.hosts, '', () => r.string());
+          break;
+        case 4:
+          if ((tag & 7) === 2) {
+            const stop = r.uint32() + r.pos;
+            while (r.pos < stop) m.ports.push(r.uint32());
+          } else m.ports.push(r.uint32());
+          break;
+        case 5:
+          m.shared.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as StackOrigin;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return StackOrigin.read(r, r.len);
   },
 };
 
@@ -37520,6 +37607,133 @@ export const RollbackStackResponse: MessageCodec<RollbackStackResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return RollbackStackResponse.read(r, r.len);
+  },
+};
+
+export interface CloneStackRequest {
+  readonly ref: string;
+  readonly name: string;
+  readonly hosts: Readonly<Record<string, string>>;
+  readonly shared: readonly string[];
+  readonly isStopped: boolean;
+}
+export const CloneStackRequest: MessageCodec<CloneStackRequest> = {
+  typeName: 'tessera.v1.CloneStackRequest',
+  fields: [
+    { name: 'ref', number: 1, type: 'string', shape: 'one' },
+    { name: 'name', number: 2, type: 'string', shape: 'one' },
+    { name: 'hosts', number: 3, type: 'string', shape: 'map' },
+    { name: 'shared', number: 4, type: 'string', shape: 'list' },
+    { name: 'isStopped', number: 5, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { ref: '', name: '', hosts: {}, shared: [], isStopped: false, ...init };
+  },
+  write(m, w) {
+    if (m.ref !== '') w.uint32(10).string(m.ref);
+    if (m.name !== '') w.uint32(18).string(m.name);
+    for (const [k, v] of Object.entries(m.hosts)) {
+      const e = w.uint32(26).fork();
+      e.uint32(10).string(k);
+      e.uint32(18).string(v);
+      e.ldelim();
+    }
+    for (const v of m.shared) w.uint32(34).string(v);
+    if (m.isStopped !== false) w.uint32(40).bool(m.isStopped);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CloneStackRequest.write, m);
+  },
+  read(r, end) {
+    const m = CloneStackRequest.create() as Mutable<CloneStackRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.ref = r.string();
+          break;
+        case 2:
+          m.name = r.string();
+          break;
+        case 3:
+          readMapEntry(r, m.hosts, '', () => r.string());
+          break;
+        case 4:
+          m.shared.push(r.string());
+          break;
+        case 5:
+          m.isStopped = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CloneStackRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CloneStackRequest.read(r, r.len);
+  },
+};
+
+export interface CloneStackResponse {
+  readonly stack?: Stack | undefined;
+  readonly changes: readonly StackChange[];
+  readonly warnings: readonly string[];
+  readonly volumes: readonly Volume[];
+}
+export const CloneStackResponse: MessageCodec<CloneStackResponse> = {
+  typeName: 'tessera.v1.CloneStackResponse',
+  fields: [
+    { name: 'stack', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
+    { name: 'changes', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => StackChange as MessageCodec<never> },
+    { name: 'warnings', number: 3, type: 'string', shape: 'list' },
+    { name: 'volumes', number: 4, type: 'object', shape: 'list', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+  ],
+  create(init) {
+    return { changes: [], warnings: [], volumes: [], ...init };
+  },
+  write(m, w) {
+    if (m.stack !== undefined) Stack.write(m.stack, w.uint32(10).fork()).ldelim();
+    for (const v of m.changes) StackChange.write(v, w.uint32(18).fork()).ldelim();
+    for (const v of m.warnings) w.uint32(26).string(v);
+    for (const v of m.volumes) Volume.write(v, w.uint32(34).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CloneStackResponse.write, m);
+  },
+  read(r, end) {
+    const m = CloneStackResponse.create() as Mutable<CloneStackResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.stack = Stack.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.changes.push(StackChange.read(r, r.uint32() + r.pos));
+          break;
+        case 3:
+          m.warnings.push(r.string());
+          break;
+        case 4:
+          m.volumes.push(Volume.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CloneStackResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CloneStackResponse.read(r, r.len);
   },
 };
 
@@ -39863,6 +40077,7 @@ export const ControlService = {
   resumeUpdate: method('/tessera.v1.Control/ResumeUpdate', false, false, ResumeUpdateRequest, ResumeUpdateResponse),
   deployStack: method('/tessera.v1.Control/DeployStack', false, false, DeployStackRequest, DeployStackResponse),
   rollbackStack: method('/tessera.v1.Control/RollbackStack', false, false, RollbackStackRequest, RollbackStackResponse),
+  cloneStack: method('/tessera.v1.Control/CloneStack', false, false, CloneStackRequest, CloneStackResponse),
   stopStack: method('/tessera.v1.Control/StopStack', false, false, StopStackRequest, StopStackResponse),
   startStack: method('/tessera.v1.Control/StartStack', false, false, StartStackRequest, StartStackResponse),
   listStacks: method('/tessera.v1.Control/ListStacks', false, false, ListStacksRequest, ListStacksResponse),

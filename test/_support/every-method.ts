@@ -150,6 +150,7 @@ export function everyMethod(
     applyPlan: ['deployer', { sealed: data }],
     readStackSecrets: ['deployer', { name: stack }],
     rollbackStack: ['deployer', { ref: stack }],
+    cloneStack: ['deployer', { ref: stack, name: own }],
     deployStack: ['deployer', { spec: StackSpec.create({ name: own }) }],
     createSnapshot: ['deployer', { ref: volume }],
     listSnapshots: ['viewer', { ref: volume }],

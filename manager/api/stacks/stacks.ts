@@ -1,6 +1,7 @@
 /** Stacks: deploy, roll back, stop, start, read, remove. */
 import { ClusterError, newId } from '#lib';
 import {
+  CloneStackResponse,
   DeployStackResponse,
   GetStackResponse,
   ListStackRevisionsResponse,
@@ -20,12 +21,14 @@ import type { Service, StackRevision } from '#proto';
 import { checkedStack } from '#spec/validation';
 import { unresolvedWarning } from '../../images/index.ts';
 import {
+  cloneStack,
   contentOf,
   deployStack,
   findStackRevision,
   hiddenValuesOf,
   manifestSecrets,
   emptyVolumeWarnings,
+  keptApart,
   keptSizeWarnings,
   movedPortWarnings,
   renamedWarnings,
@@ -61,6 +64,7 @@ type StackHandlers = Pick<
   ControlHandlers,
   | 'deployStack'
   | 'rollbackStack'
+  | 'cloneStack'
   | 'stopStack'
   | 'startStack'
   | 'listStacks'
@@ -124,7 +128,9 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         );
       await store.readBarrier(signal);
       const given = StackSpec.create(request.spec);
-      const spec = checkedStack(store.view((tx) => withKeptFiles(tx, given)));
+      const { spec, hiddenValues, ...apart } = store.view((tx) =>
+        keptApart(tx, checkedStack(withKeptFiles(tx, given)), request.hiddenValues),
+      );
       const { name } = spec;
       const images = store.view((tx) =>
         stackImagesToResolve(spec.services, servicesOfStack(tx, name), request.isImageUpdated),
@@ -132,7 +138,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
       const { digests, unknown } = await resolve(images, request.isImageUnresolved);
       // Write nothing if the client has cancelled the call in the meantime.
       signal.throwIfAborted();
-      const deployment = { ...request, spec, found: digests, hasBaseline: true };
+      const deployment = { ...request, spec, hiddenValues, found: digests, hasBaseline: true };
       let before: readonly Service[] = [];
       const deploy = (tx: WriteTransaction, hasBaseline = deployment.hasBaseline) => {
         requireNoRestore(tx, name);
@@ -163,6 +169,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         const services = servicesOfStack(tx, name).filter(isDeployed);
         const known = services.flatMap(({ imageDigests }) => imageDigests);
         return [
+          ...apart.warnings,
           ...snapshot.warnings,
           ...keptSizeWarnings(tx, spec),
           ...lostGuardWarnings(before, servicesOfStack(tx, name)),
@@ -222,6 +229,23 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
         warnings: [...warnings, ...((data ?? snapshot)?.warnings ?? [])],
         volumes: (data?.volumes ?? []).map(({ id }) => committed(result, 'volume', id)),
       });
+    },
+
+    async cloneStack(request) {
+      const { confinement } = options;
+      const write = store.update((tx) =>
+        cloneStack(tx, request, {
+          random,
+          nowMs: clock.now(),
+          requireData: (volume) => confinement?.requireBackup(volume, undefined),
+        }),
+      );
+      const result = await explained(request.name, write);
+      const { stackId, volumeIds, changes, warnings } = result.value;
+      const stack = committed(result, 'stack', stackId);
+      log.info('stack cloned', { stack: stack.name, original: stack.origin?.stack });
+      const volumes = volumeIds.map((id) => committed(result, 'volume', id));
+      return CloneStackResponse.create({ stack, changes, warnings, volumes });
     },
 
     async stopStack({ ref, isRestart }) {

@@ -116,6 +116,7 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   getService: { ref: 'web' },
   listServices: {},
   deployStack: { spec: stack },
+  cloneStack: { ref: 'shop', name: 'staging' },
   rollbackStack: { ref: 'shop' },
   stopStack: { ref: 'shop' },
   startStack: { ref: 'shop' },
