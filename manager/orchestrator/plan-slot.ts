@@ -8,7 +8,7 @@ import { passesAddresses, replacementsOf } from './lost-tasks.ts';
 import { newTask, runNow } from './new-task.ts';
 import { never } from './plan.ts';
 import type { Change, PlanContext } from './plan.ts';
-import { decideRestart, delayedUntilMs } from './restart.ts';
+import { decideRestart, delayedUntilMs, volumeStopReason } from './restart.ts';
 import { pastTime } from '../tasks/past-time.ts';
 import { isGlobal, restartConfigOf, tolerationsOf } from '../tasks/service-config.ts';
 import { membersOf } from '../tasks/slot.ts';
@@ -103,7 +103,7 @@ function judgeNode(context: PlanContext, service: Service, task: Task): NodeVerd
   if (node.status?.state === NodeState.DOWN) return judgeDownNode(context, service, task, node);
   const volumes = task.volumes.length === 0 ? undefined : context.volumeVerdict?.(task);
   if (volumes === 'gone') return leave('the data of its volume was replaced');
-  if (volumes === 'stop') return leave('its volume is being restored or converted', true);
+  if (volumes === 'stop') return leave(volumeStopReason, true);
   const isDrained = node.spec?.availability === Availability.DRAIN;
   if (!isDrained && volumes !== 'leave') return stay;
   // Its data is copied first, while it runs.

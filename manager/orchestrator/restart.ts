@@ -75,10 +75,14 @@ function attemptCount(tasks: readonly Task[], last: Task, config: RestartConfig)
   return byNodes.reduce((sum, count) => sum + count, ended.length);
 }
 
+/** Why a task is stopped while its volume's data is replaced. It starts again afterwards, whatever its policy. */
+export const volumeStopReason = 'its volume is being restored or converted';
+
 /** Whether a task that ended on its own gets no successor. `tasks`: all tasks of its slot. */
 export function isGivenUp(tasks: readonly Task[], last: Task, config: RestartConfig): boolean {
   const { condition, attemptsMax } = config;
   if (last.preemptedBy !== undefined) return false;
+  if (last.stopReason === volumeStopReason && !isEndedByItself(last)) return false;
   if (condition === RestartCondition.NONE) return true;
   if (condition === RestartCondition.ON_FAILURE && stateOf(last) === TaskState.COMPLETE)
     return true;
