@@ -1,6 +1,7 @@
 /** The settings of a volume with a size, as flags and `x-tessera` give them. */
 import { UsageError } from '#lib';
 import { VolumeStorage } from '#proto';
+import { shortDuration } from './units.ts';
 import { parseDuration } from './scalars/duration.ts';
 import { parseInteger } from './scalars/integer.ts';
 import { parseBytes } from './scalars/bytes.ts';
@@ -94,3 +95,21 @@ export function storageInFile(
 /** As a volume or a mount has them. */
 export const withoutResets = (storage: VolumeStorage | undefined): VolumeStorage | undefined =>
   storage && { ...storage, resetFields: [] };
+
+/** The reverse of `storageInFile`, without the fields that have their default. */
+export function fieldsOfStorage(
+  storage: VolumeStorage | undefined,
+): Readonly<Record<string, string>> {
+  if (storage === undefined) return {};
+  const { sizeBytes, filesystem, snapshotPeriodMs, snapshotKeep, standbyPeriodMs } = storage;
+  return {
+    size: sizeBytes % 2 ** 30 === 0 ? `${sizeBytes / 2 ** 30}G` : `${sizeBytes / 2 ** 20}M`,
+    ...(filesystem !== '' && { filesystem }),
+    ...(snapshotPeriodMs > 0 && {
+      'snapshot-every': shortDuration(snapshotPeriodMs),
+      'snapshot-keep': String(snapshotKeep),
+    }),
+    ...(storage.skipsDeploymentSnapshots && { 'deployment-snapshots': 'false' }),
+    ...(standbyPeriodMs > 0 && { 'standby-every': shortDuration(standbyPeriodMs) }),
+  };
+}

@@ -22,3 +22,6 @@ restore: ""
 
 resources:
   memory: 1G
+
+# The size of the volume, such as 20G, which also gives it snapshots. Empty = a folder without a limit.
+size: ""

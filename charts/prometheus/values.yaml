@@ -18,3 +18,6 @@ networks: []
 
 resources:
   memory: 2G
+
+# The size of the volume, such as 20G, which also gives it snapshots. Empty = a folder without a limit.
+size: ""

@@ -14,3 +14,6 @@ htpasswd: ""
 
 # Allow images and charts to be deleted.
 delete: true
+
+# The size of the volume, such as 20G, which also gives it snapshots. Empty = a folder without a limit.
+size: ""

@@ -1,6 +1,7 @@
 /** The output of `service inspect --pretty`, in docker's order. */
 import { humanMemory } from '#lib';
 import { FailureActionNames, MountKindNames, filesOf, payloadVariablesOf } from '#proto';
+import { fieldsOfStorage } from '#spec/volume-storage';
 import { dockerSocketText } from '#proto';
 import { RestartConditionNames, UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
 import type {
@@ -102,6 +103,9 @@ function containerSection(service: Service): string[] {
             `${mount.subpath === '' ? '' : `, subpath ${mount.subpath}`}${mount.isInMemory ? ', in memory' : ''}` +
             `${mount.isInMemory && mount.tmpfsSizeBytes > 0 ? `, ${humanMemory(mount.tmpfsSizeBytes)}` : ''}` +
             `${mount.isExisting ? ', existing' : ''}${mount.isCopyDisabled ? ', nocopy' : ''}${mount.isReadOnly ? ', read-only' : ''}` +
+            Object.entries(fieldsOfStorage(mount.storage))
+              .map((pair) => `, ${pair.join(' ')}`)
+              .join('') +
             `${mount.content === '' ? '' : `, files from secret ${mount.content}`}${mount.isShared ? ', shared' : ''})`,
         ],
       ),

@@ -25,7 +25,9 @@ export const otherKinds: SupportTable = {
   PodSecurityPolicy: idle('roles decide what a stack may do'),
   ControllerRevision: idle(),
   Event: idle(),
-  StorageClass: ignored('volumes are directories on the nodes'),
+  StorageClass: ignored(
+    'tessera-btrfs and tessera-ext4 are built in, and other classes are folders',
+  ),
   LimitRange: ignored('set requests and limits on the containers'),
   ResourceQuota: ignored('namespaces have no quotas'),
   'monitoring.coreos.com': ignored('no Prometheus operator reads it'),
@@ -37,6 +39,9 @@ export const otherKinds: SupportTable = {
   CustomResourceDefinition: refused(noApi),
   'admissionregistration.k8s.io': refused(noApi),
   'apiregistration.k8s.io': refused(noApi),
+  'snapshot.storage.k8s.io': refused(
+    "use 'tsctl volume snapshot', or the claim's annotation tessera.io/snapshot-every",
+  ),
   'gateway.networking.k8s.io': refused('use an Ingress'),
 };
 

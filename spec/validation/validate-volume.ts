@@ -60,7 +60,7 @@ function validateBackup({ periodMs, keep, directory, url }: VolumeBackupPolicy):
 }
 
 /** btrfs needs about 100 MiB for itself. ext4, which most hosts have, has no larger files than 16 TiB. */
-const sizeBytesMin = 256 * 2 ** 20;
+export const sizeBytesMin = 256 * 2 ** 20;
 const sizeBytesMax = 2 ** 44 - 2 ** 20;
 const snapshotPeriodMsMin = 60_000;
 const standbyPeriodMsMin = 1_000;

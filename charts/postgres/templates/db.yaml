@@ -30,6 +30,10 @@ services:
 
 volumes:
   data:
+    {{- with .Values.size }}
+    x-tessera:
+      size: {{ . | quote }}
+    {{- end }}
 
 secrets:
   password:

@@ -63,6 +63,10 @@ configs:
 
 volumes:
   data:
+    {{- with .Values.size }}
+    x-tessera:
+      size: {{ . | quote }}
+    {{- end }}
 {{- with .Values.networks }}
 
 networks:

@@ -32,3 +32,7 @@ secrets:
 
 volumes:
   data:
+    {{- with .Values.size }}
+    x-tessera:
+      size: {{ . | quote }}
+    {{- end }}

@@ -1,11 +1,13 @@
 /** The routes of volumes: those of the cluster, and the local ones that nodes create for the mounts of tasks. */
 import * as v from 'valibot';
 import { listNodes, listServices, listTasks, listVolumes } from '#client/lists';
-import { hasCode, newId } from '#lib';
+import { UsageError, hasCode, newId } from '#lib';
 import { ControlService, MountKind, VolumeSpec } from '#proto';
 import type { Service, TaskSpec, Volume } from '#proto';
 import { fillValidTemplates } from '#spec/template/task-templates';
-import { conflict, notFound, replacing, unsupported } from '../http/errors.ts';
+import { fieldsOfStorage, storageFields, storageInFile, withoutResets } from '#spec/volume-storage';
+import { usageOf } from '#spec/volume-text';
+import { badRequest, conflict, notFound, replacing, unsupported } from '../http/errors.ts';
 import { empty, json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { struct } from '../http/schema.ts';
@@ -43,7 +45,7 @@ const volumeJson = (Name: string, Labels: Labels, volume?: Volume) => ({
   Mountpoint: '',
   CreatedAt: volume && timeText(volume.meta?.createdAtMs ?? 0),
   Labels: isAnonymousName(Name) ? { ...Labels, [anonymousLabel]: '' } : Labels,
-  Options: volume?.spec?.options ?? {},
+  Options: { ...volume?.spec?.options, ...fieldsOfStorage(volume?.spec?.storage) },
   Scope: volume === undefined ? 'local' : 'global',
 });
 
@@ -125,6 +127,41 @@ function mountLabels(services: readonly Service[]): ReadonlyMap<string, Labels> 
   );
 }
 
+/** Docker's local driver has the option `size` too. */
+function settingsOf(given: Labels): Pick<VolumeSpec, 'options' | 'storage'> {
+  const others = Object.entries(given).filter(([key]) => !storageFields.includes(key));
+  try {
+    const storage = storageInFile(
+      (field) => given[field],
+      (field) => `--opt ${field}`,
+    );
+    return { options: Object.fromEntries(others), storage: withoutResets(storage) };
+  } catch (error) {
+    throw error instanceof UsageError ? badRequest(error.message) : error;
+  }
+}
+
+/** Whether the volume has these settings, or has grown since. */
+function hasStorage({ spec }: Volume, { storage }: VolumeSpec): boolean {
+  const { size: _, ...wanted } = fieldsOfStorage(storage);
+  const present: Labels = { filesystem: 'btrfs', ...fieldsOfStorage(spec?.storage) };
+  return (
+    (spec?.storage?.sizeBytes ?? 0) >= (storage?.sizeBytes ?? 0) &&
+    Object.entries(wanted).every(([field, text]) => present[field] === text)
+  );
+}
+
+/** The bytes in use of the volumes with a size that are mounted, by name. */
+export async function usedBytesOf({
+  connection,
+}: DockerRequest): Promise<ReadonlyMap<string, number | undefined>> {
+  const [volumes, nodes] = await Promise.all([listVolumes(connection), listNodes(connection)]);
+  const byId = new Map(nodes.map((node) => [node.id, node]));
+  return new Map(
+    volumes.map((one) => [one.spec?.name ?? '', usageOf(one, byId.get(one.nodeId))?.usedBytes]),
+  );
+}
+
 /** As in Docker, a volume that exists is used, with the labels that it has. */
 async function ensureVolume(request: DockerRequest, spec: VolumeSpec): Promise<Volume | undefined> {
   try {
@@ -132,6 +169,10 @@ async function ensureVolume(request: DockerRequest, spec: VolumeSpec): Promise<V
   } catch (error) {
     const volume = hasCode(error, 'ALREADY_EXISTS') && (await clusterVolume(request, spec.name));
     if (!volume) throw error;
+    if (!hasStorage(volume, spec))
+      throw conflict(
+        `volume ${spec.name} exists with another size or other schedules: change it with 'tsctl volume update ${spec.name}'`,
+      );
     if (isSame(spec.options, {}) || isSame(spec.options, volume.spec?.options)) return volume;
     throw conflict(
       `volume ${spec.name} exists with other options: remove it first, or choose another name`,
@@ -149,7 +190,7 @@ export async function createMountedVolumes(
     const { Options: options = {} } = given.DriverConfig ?? {};
     return isSame(options, {})
       ? []
-      : VolumeSpec.create({ name, options, labels: given.Labels ?? {} });
+      : VolumeSpec.create({ name, ...settingsOf(options), labels: given.Labels ?? {} });
   });
   if (specs.length > 0) check();
   for (const spec of specs) await ensureVolume(request, spec);
@@ -248,7 +289,7 @@ export const volumeRoutes: Routes = {
     const spec = VolumeSpec.create({
       name: Name || newId(request.random),
       driver: Driver,
-      options: DriverOpts,
+      ...settingsOf(DriverOpts),
       labels: Name === '' ? { ...Labels, [anonymousLabel]: '' } : Labels,
     });
     const volume = await ensureVolume(request, spec);

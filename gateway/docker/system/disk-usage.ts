@@ -8,7 +8,7 @@ import { json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
 import { listedImageJson } from '../images/images.ts';
 import { networksById } from '../objects/network-json.ts';
-import { allVolumes } from '../objects/volumes.ts';
+import { allVolumes, usedBytesOf } from '../objects/volumes.ts';
 import { familiarImage } from '../specs/names.ts';
 
 const types = ['container', 'image', 'volume', 'build-cache'];
@@ -31,10 +31,11 @@ async function volumesJson(request: DockerRequest, containers: readonly Containe
     ({ source }) => source,
   );
   const { volumes, used } = await allVolumes(request);
+  const usedBytes = await usedBytesOf(request);
   return volumes.map((one) => {
     // A service without tasks keeps its volume in use too.
     const RefCount = mounts.get(one.Name)?.length ?? Number(used.has(one.Name));
-    return { ...one, UsageData: { RefCount, Size: unknownSize } };
+    return { ...one, UsageData: { RefCount, Size: usedBytes.get(one.Name) ?? unknownSize } };
   });
 }
 

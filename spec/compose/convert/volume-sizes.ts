@@ -11,17 +11,20 @@ import { attribute, located } from './extension.ts';
 
 export const allVolumeFields = [...volumeFields, ...storageFields];
 
-/** Undefined = a folder. */
+/** Undefined = a folder. Docker's local driver takes the size from `driver_opts`. */
 export function storageOf(
   key: string,
   volume: ComposeVolume | undefined,
 ): VolumeStorage | undefined {
-  const extension = volume?.[attribute];
-  if (extension === undefined || extension === null) return undefined;
-  const at = `volumes.${key}.${attribute}`;
+  const [extension, size] = [volume?.[attribute], volume?.driver_opts?.['size']];
+  if ((extension ?? size) === undefined) return undefined;
+  const at = `volumes.${key}.${extension ? attribute : 'driver_opts'}`;
   return located(at, allVolumeFields, plainName, () => {
-    const given = parseYaml(at, stringify(extension)).fields(allVolumeFields);
-    const storage = storageInFile((field) => given.get(field)?.text(), plainName);
+    const given = parseYaml(at, stringify(extension ?? {})).fields(allVolumeFields);
+    const storage = storageInFile(
+      (field) => given.get(field)?.text() ?? (field === 'size' ? size : undefined),
+      plainName,
+    );
     if (storage !== undefined) requireValidStorage(storage, plainName);
     return storage;
   });

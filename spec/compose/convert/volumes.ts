@@ -15,7 +15,7 @@ const isTemplate = ({ name }: ComposeVolume): boolean => name.includes('{{');
 
 /** Files often leave all options to variables: if none is set, it is an ordinary volume. */
 const optionsOf = (volume: ComposeVolume | undefined): Readonly<Record<string, string>> => {
-  const options = volume?.driver_opts ?? {};
+  const { size: _, ...options } = volume?.driver_opts ?? {};
   return Object.values(options).every((value) => value === '') ? {} : options;
 };
 

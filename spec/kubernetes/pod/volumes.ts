@@ -5,6 +5,7 @@ import { quantityOf } from '../quantity.ts';
 import type { Field } from '../read/field.ts';
 import { hostPathOf } from '../storage/claims.ts';
 import type { Claim } from '../storage/claims.ts';
+import { filesystemOf } from '../storage/classes.ts';
 import type { DataKind, Entry } from '../storage/data.ts';
 import { factOf } from './downward.ts';
 import { asTemplate } from './scope.ts';
@@ -97,7 +98,7 @@ function claimed({ object }: PodScope, field: Field, claim: Claim, isReadOnly = 
     throw field.problem(
       'a claim has its data on one node, so a DaemonSet cannot use it: use hostPath or nfs',
     );
-  const { source, isShared } = claim;
+  const { source, isShared, storage } = claim;
   return mountOf({
     kind: MountKind.CLUSTER,
     source,
@@ -105,6 +106,7 @@ function claimed({ object }: PodScope, field: Field, claim: Claim, isReadOnly = 
     isReadOnly,
     isCopyDisabled: true,
     isOpenToAll: true,
+    storage,
   });
 }
 
@@ -136,9 +138,13 @@ function volumeOf(scope: PodScope, name: string, volume: Field): PodVolume {
   switch (type) {
     case 'emptyDir':
       return scratchOf(name, source);
-    case 'ephemeral':
-      source.get('volumeClaimTemplate', 'spec').as('claim').get('accessModes').ignore();
+    case 'ephemeral': {
+      const spec = source.get('volumeClaimTemplate', 'spec').as('claim');
+      spec.get('accessModes').ignore();
+      if (filesystemOf(spec) !== undefined)
+        spec.note('an ephemeral volume is a folder without a size');
       return mountOf({ kind: MountKind.SCRATCH, source: name });
+    }
     case 'hostPath':
       return bindOf(source);
     case 'persistentVolumeClaim': {

@@ -1,10 +1,13 @@
 /** PersistentVolumeClaims become cluster volumes, with the options of the PersistentVolume that they are bound to, if any. */
 import { VolumeSpec } from '#proto';
+import type { VolumeStorage } from '#proto';
+import { withoutResets } from '../../volume-storage.ts';
 import { stackLabel } from '../../stack-label.ts';
 import type { Context, KubernetesObject, Made } from '../context.ts';
 import { quantityOf } from '../quantity.ts';
 import type { Field } from '../read/field.ts';
 import { selectorOf } from '../selector.ts';
+import { storageOf } from './classes.ts';
 import { digestOf, handMadeNames, isMadeFrom, partLabels } from './part-names.ts';
 import type { Labels } from './part-names.ts';
 
@@ -16,6 +19,8 @@ export interface Claim {
   readonly isShared: boolean;
   /** Its data is on one node. */
   readonly isOnOneNode: boolean;
+  /** For the volumes that the pods of a StatefulSet create. */
+  readonly storage?: VolumeStorage | undefined;
 }
 
 type Options = VolumeSpec['options'];
@@ -63,9 +68,7 @@ export class Claims {
     this.#context = context;
     this.#unbound = new Set(context.all('PersistentVolume'));
     for (const object of context.all('PersistentVolumeClaim'))
-      context.attempt(object, () =>
-        this.#declare(object, object.name, object.labels, object.root.get('spec')),
-      );
+      context.attempt(object, () => this.#declare(object, object.name, object.labels, object.root));
   }
 
   /** The claims `TEMPLATE-SET-0`, `TEMPLATE-SET-1` and so on, of which the manifests may already contain some. */
@@ -74,13 +77,14 @@ export class Claims {
     const labels = template.get('metadata', 'labels').pairs();
     const claims = Array.from(
       { length: Math.min(Math.max(1, replicas), declaredMax) },
-      (_, index) => this.#declare(set, `${start}${index}`, labels, template.get('spec')),
+      (_, index) => this.#declare(set, `${start}${index}`, labels, template),
     );
     template.get('spec').as('claim').get('accessModes').ignore();
     return {
       source: `${this.#context.stack}_${start}{{.Task.Index}}`,
       isShared: false,
       isOnOneNode: claims.every(({ isOnOneNode }) => isOnOneNode),
+      storage: withoutResets(storageOf(template)),
     };
   }
 
@@ -130,7 +134,8 @@ export class Claims {
       root.get('spec').note('no claim in the manifests is bound to it, so it has no effect');
   }
 
-  #declare(object: KubernetesObject, name: string, given: Labels, spec: Field): Claim {
+  #declare(object: KubernetesObject, name: string, given: Labels, root: Field): Claim {
+    const spec = root.get('spec');
     const context = this.#context;
     const known = this.#claims.get(name);
     if (known !== undefined) return known;
@@ -152,12 +157,18 @@ export class Claims {
     if (isShared && bound === undefined)
       modes.note('the pods that share a cluster volume all run on the node that has its data');
     const options = bound && context.attempt(bound, () => optionsOf(bound));
+    const storage = storageOf(root);
+    if (storage !== undefined && bound !== undefined)
+      throw spec
+        .get('storageClassName')
+        .problem(`the storage of ${bound.title} cannot have a size: use another class`);
     const labels = partLabels(context, name, given);
     const made = VolumeSpec.create({
       name: source,
       labels,
       driver: 'local',
       options: options ?? {},
+      storage,
     });
     const claim = { source, isShared, isOnOneNode: bound === undefined };
     this.made.push({ object, made });

@@ -30,15 +30,21 @@ const job: SupportTable = {
   managedBy: refused('there are no other controllers', 'kubernetes.io/job-controller'),
 };
 
-const noCopies = refused("a volume starts empty: fill it with 'tsctl volume restore'");
+const noCopies = refused(
+  "a claim starts empty: make the volume with 'tsctl volume clone', and name it in claimName",
+);
 const noDevices = refused('volumes are directories', 'Filesystem');
 const claim: SupportTable = {
   accessModes: translated(
     'without `ReadWriteMany`, an update stops the old task before it starts the new one',
   ),
-  resources: ignored("a volume may use all free space of its node's disk"),
-  storageClassName: ignored('there is one kind of cluster volume'),
-  volumeAttributesClassName: ignored('there is one kind of cluster volume'),
+  resources: ignored(
+    "without the class tessera-btrfs or tessera-ext4, a volume may use all free space of its node's disk",
+  ),
+  storageClassName: ignored(
+    'with any class but tessera-btrfs and tessera-ext4, the volume is a folder',
+  ),
+  volumeAttributesClassName: ignored('the storage class and annotations decide the kind of volume'),
   volumeName: translated('the storage of a PersistentVolume in the manifests'),
   selector: translated('the storage of a PersistentVolume in the manifests'),
   volumeMode: noDevices,

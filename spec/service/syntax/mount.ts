@@ -3,7 +3,7 @@ import { UsageError } from '#lib';
 import { parseBytes } from '../../scalars/bytes.ts';
 import { parseBoolean, parseFields } from '../../scalars/key-value.ts';
 import { parseChoice } from '../../scalars/choice.ts';
-import { volumeStorage } from '../../volume-storage.ts';
+import { storageFields, storageInFile, withoutResets } from '../../volume-storage.ts';
 
 const kinds = {
   bind: MountKind.BIND,
@@ -24,9 +24,6 @@ const longNames: Readonly<Record<string, string>> = {
   destination: 'target',
   ro: 'readonly',
 };
-
-/** Those of `StorageOptions` that a mount can have, as `volume-NAME`. */
-const storageFields = ['size', 'filesystem', 'snapshot-every', 'snapshot-keep', 'standby-every'];
 
 const fields = [
   ...['type', 'source', 'target', 'readonly', 'shared', 'existing', 'volume-nocopy'],
@@ -90,14 +87,11 @@ export function parseMount(flag: string, text: string): Mount {
   }
   if (storage.size > 0) {
     if (mount.kind !== MountKind.CLUSTER) throw wrong('volume-size requires type=cluster');
-    const [size, filesystem, snapshotEvery, snapshotKeep, standbyEvery] = storageFields.map((one) =>
-      storage.get(`volume-${one}`),
+    const given = storageInFile(
+      (one) => storage.get(`volume-${one}`),
+      (one) => `${flag} volume-${one}`,
     );
-    const options = { size, filesystem, snapshotEvery, snapshotKeep, standbyEvery };
-    mount = {
-      ...mount,
-      storage: volumeStorage(options, undefined, (one) => `${flag} volume-${one}`),
-    };
+    mount = { ...mount, storage: withoutResets(given) };
   }
   if (mount.target === '') throw wrong('target is missing');
   const isNamed = mount.kind !== MountKind.VOLUME && mount.kind !== MountKind.TMPFS;

@@ -7,6 +7,7 @@ import { mergedSpec, withNewerFields } from '#gateway/docker/specs/merge';
 import { familiarImage } from '#gateway/docker/specs/names';
 import { shownSpec, withNotes, withUpdatedNotes } from '#gateway/docker/specs/notes';
 import { serviceSpecSchema } from '#gateway/docker/specs/schema';
+import { VolumeStorage } from '#proto';
 import type { DockerContainer, DockerSpec } from '#gateway/docker/specs/schema';
 import { specWithoutValues } from '#manager/api/roles/redaction';
 import {
@@ -230,11 +231,17 @@ test('a client of an older API does not remove the fields that it cannot know', 
   t.deepEqual(withNewerFields(46, shown, old), old);
 });
 
-test('subpaths and scratch volumes survive an update, also by a client that does not know them', (t) => {
+test('subpaths, sizes and scratch volumes survive an update, also by a client that does not know them', (t) => {
   const mounts = [
     Mount.create({ kind: MountKind.VOLUME, source: 'a', target: '/a', subpath: 'x' }),
     Mount.create({ kind: MountKind.SCRATCH, source: 'b', target: '/b', isInMemory: true }),
     Mount.create({ kind: MountKind.BIND, source: '/c', target: '/c', subpath: 'y' }),
+    Mount.create({
+      kind: MountKind.CLUSTER,
+      source: 'd',
+      target: '/d',
+      storage: VolumeStorage.create({ sizeBytes: 2 ** 30 }),
+    }),
   ];
   const containers = [ContainerSpec.create({ image: 'web:1', mounts })];
   const task = TaskSpec.create({ containers, fsGroup: 5, isPidShared: true });

@@ -2,7 +2,7 @@ import test from 'ava';
 import { MountKind, Task, UpdateOrder } from '#proto';
 import type { ConvertedManifests } from '#spec/kubernetes/index';
 import { clusterVolumesOf } from '#spec/template/task-templates';
-import { convert, object, refusal } from '../../_support/manifests.ts';
+import { convert, object, refusal, workload } from '../../_support/manifests.ts';
 import { configMap, secret, web, webContainer, webService, webTask } from '../../_support/pods.ts';
 
 const nothing = { secrets: [], configs: [], volumes: [] };
@@ -222,4 +222,61 @@ test('a claim is bound to the smallest PersistentVolume that fits', (t) => {
   t.deepEqual(spec.volumes[0]?.options, { type: 'nfs', o: 'addr=nas', device: ':/c' });
   t.regex(warnings.join(), /PersistentVolume\/a: spec: no claim .* \(and 1 more/);
   t.regex(refusal([db, daemons]), /a DaemonSet cannot use it/);
+});
+
+const sizedSpec = (storageClassName: string, storage: string) => ({
+  storageClassName,
+  resources: { requests: { storage } },
+});
+const annotated = (spec: object, annotations: object) =>
+  object('PersistentVolumeClaim', 'db', { spec }, { annotations });
+
+test('only the two storage classes give a claim a size, of at least the smallest one', (t) => {
+  const storageOf = (given: object) => convert([given]).spec.volumes[0]?.storage;
+  t.is(storageOf(claim('db', sizedSpec('standard', '8Gi'))), undefined);
+  t.like(storageOf(claim('db', sizedSpec('tessera-ext4', '10Mi'))), {
+    sizeBytes: 256 * 2 ** 20,
+    filesystem: 'ext4',
+  });
+  const annotations = { 'tessera.io/standby-every': '10s', 'helm.sh/resource-policy': 'keep' };
+  t.like(storageOf(annotated(sizedSpec('tessera-btrfs', '1G'), annotations)), {
+    sizeBytes: 954 * 2 ** 20,
+    standbyPeriodMs: 10_000,
+  });
+});
+
+test('the pods of a StatefulSet create further volumes with the size of their template', (t) => {
+  const set = (storageClassName: string) => {
+    const volumeClaimTemplates = [
+      { metadata: { name: 'data' }, spec: sizedSpec(storageClassName, '1Gi') },
+    ];
+    const containers = [
+      { name: 'web', image: 'app:1', volumeMounts: [{ name: 'data', mountPath: '/d' }] },
+    ];
+    return convert([
+      workload('web', { kind: 'StatefulSet', spec: { volumeClaimTemplates }, pod: { containers } }),
+    ]);
+  };
+  const sized = set('tessera-btrfs');
+  t.is(sized.spec.volumes[0]?.storage?.sizeBytes, 2 ** 30);
+  t.is(webContainer(sized).mounts[0]?.storage?.sizeBytes, 2 ** 30);
+  t.is(webContainer(set('standard')).mounts[0]?.storage, undefined);
+});
+
+test('settings of a claim that cannot work are refused', (t) => {
+  const standby = { 'tessera.io/standby-every': '10s' };
+  const btrfs = sizedSpec('tessera-btrfs', '1Gi');
+  for (const [given, why] of [
+    [annotated({}, standby), /needs storageClassName: tessera-btrfs/],
+    [annotated(sizedSpec('tessera-ext4', '1Gi'), standby), /ext4 has no snapshots/],
+    [annotated(btrfs, { 'tessera.io/standby': '10s' }), /unknown annotation/],
+    [annotated(btrfs, { 'tessera.io/snapshot-every': '1s' }), /tessera.io\/snapshot-every/],
+    [claim('db', { storageClassName: 'tessera-btrfs' }), /requests.storage: is required/],
+    [claim('db', { ...btrfs, dataSource: { name: 'a' } }), /tsctl volume clone/],
+    [
+      { ...object('VolumeSnapshot', 'a'), apiVersion: 'snapshot.storage.k8s.io/v1' },
+      /tsctl volume snapshot/,
+    ],
+  ] as const)
+    t.regex(refusal([given]), why);
 });

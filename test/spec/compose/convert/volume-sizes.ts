@@ -46,6 +46,8 @@ test("a volume's x-tessera sets its size and schedules, also beside backups", (t
   t.is(converted.spec.services[0]?.volumeLoss, VolumeLossAction.STANDBY);
   t.is(mountOf(converted)?.storage, undefined, 'a new size must not replace the tasks');
   t.deepEqual(converted.warnings, []);
+  const inOptions = convert(undefined, { driver_opts: { size: '1G' } }).spec.volumes[0];
+  t.deepEqual([inOptions?.options, inOptions?.storage?.sizeBytes], [{}, 2 ** 30]);
   for (const size of ['', 'none']) t.is(convert({ size }).spec.volumes[0]?.storage, undefined);
 });
 
