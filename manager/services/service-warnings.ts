@@ -3,6 +3,7 @@ import type { Service, ServiceSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
 import { stoppedNote } from '../tasks/halted.ts';
 import { dataWarnings } from './data-warnings.ts';
+import { diskWarnings } from './disk-warnings.ts';
 import { routeWarnings } from './service-routes.ts';
 
 /** Warnings about valid specs that probably do not do what was intended; one line each. */
@@ -39,7 +40,12 @@ export function serviceWarnings(tx: ReadTransaction, service: Service): readonly
     warnings.push(
       `no node has volume ${name}, so tasks wait for it: run 'tsctl volume create ${name}' before you create the service`,
     );
-  return [...warnings, ...dataWarnings(tx, service), ...routeWarnings(tx, service)];
+  return [
+    ...warnings,
+    ...dataWarnings(tx, service),
+    ...diskWarnings(tx, service),
+    ...routeWarnings(tx, service),
+  ];
 }
 
 /** Local volumes that must already exist (e.g. external volumes in Compose files) but that no node has. */

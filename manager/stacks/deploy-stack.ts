@@ -33,6 +33,7 @@ import { recordBaseline } from './baseline.ts';
 import { leftByRollback, prunedFiles } from './clean-stack.ts';
 import { prunableIn, requireSameClaims } from './namespaces.ts';
 import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
+import { startDiskChanges } from './stack-disks.ts';
 import { serviceDigests } from './stack-images.ts';
 import {
   addRevision,
@@ -229,6 +230,7 @@ export function deployStack(
     },
     surroundings,
   );
+  const retried = startDiskChanges(tx, spec);
   const started = stoppedOf(tx, spec.name).filter(
     ({ id }) => !isPruning || !left.some((one) => one.id === id),
   );
@@ -237,7 +239,8 @@ export function deployStack(
   const changes = applied.map((change) => {
     const isStarted =
       change.type === 'service' && started.some((one) => one.spec?.name === change.name);
-    return isStarted ? { ...change, kind: StackChangeKind.UPDATED } : change;
+    const isRetried = change.type === 'volume' && retried.includes(change.name);
+    return isStarted || isRetried ? { ...change, kind: StackChangeKind.UPDATED } : change;
   });
   const leftNames = left.map((one) => one.spec?.name ?? '').filter((name) => !removed.has(name));
   const options = StackDeployment.create({
@@ -245,7 +248,8 @@ export function deployStack(
     keepsFailed,
     deadlineAtMs: timeoutMs === 0 ? 0 : nowMs + timeoutMs,
   });
-  const isUnchanged = changes.every(({ kind }) => kind === StackChangeKind.UNCHANGED);
+  const isUnchanged =
+    retried.length === 0 && changes.every(({ kind }) => kind === StackChangeKind.UNCHANGED);
   const reported = [
     ...changes,
     ...(isPruning ? leftNames : []).map((name) =>

@@ -9,6 +9,7 @@ import { isWaiting } from '../tasks/dependencies.ts';
 import { byAge } from '../tasks/slot.ts';
 import { hasCrashed, isWanted, stateOf } from '../tasks/task-state.ts';
 import { updateStateOf } from '../tasks/update-state.ts';
+import { diskWait } from './stack-disks.ts';
 
 export type Verdict =
   | { readonly kind: 'done' }
@@ -57,6 +58,9 @@ export function deploymentOutcome(
   const { status, deployment } = stack;
   const deadlineAtMs = deployment?.deadlineAtMs || Infinity;
   let recheckAtMs = deadlineAtMs;
+  const disks = diskWait(tx, revision, status?.startedAtMs ?? 0);
+  if (disks !== undefined && (disks.hasFailed || nowMs >= deadlineAtMs))
+    return { kind: 'failed', message: disks.message, service: '', taskId: '' };
   const late: Service[] = [];
   for (const state of revision.services) {
     const service = deployedService(tx, state);
@@ -94,7 +98,7 @@ export function deploymentOutcome(
   }
   // Services that wait for dependencies are not the cause of the delay.
   const cause = late.find((service) => !isWaiting(service)) ?? late[0];
-  if (cause === undefined) return { kind: 'done' };
+  if (cause === undefined) return disks ? { kind: 'under-way', recheckAtMs } : { kind: 'done' };
   if (nowMs < deadlineAtMs) return { kind: 'under-way', recheckAtMs };
   const tasks = [...tx.tasksOfService(cause.id)]
     .filter(({ specVersion }) => specVersion === cause.specVersion)

@@ -1,7 +1,15 @@
 /** What a deployment does to the sizes and schedules of its volumes. */
-import { StackSpec, VolumeStorage } from '#proto';
-import type { Volume } from '#proto';
-import type { ReadTransaction } from '../store/types.ts';
+import { ClusterError, humanMemory } from '#lib';
+import type { Ms } from '#lib';
+import { NodeState, StackSpec, VolumeStorage } from '#proto';
+import { clusterMountsOf, diskOf, isMissing, replicasMaxOf } from '#proto';
+import type { ServiceSpec, StackRevision, Volume, VolumeDisk } from '#proto';
+import { mountStorageOf } from '#spec/template/task-templates';
+import { operationText } from '#spec/volume-text';
+import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
+import { pendingBytesIn } from '../tasks/volume-location.ts';
+import { nameOf } from '../volumes/data-requests.ts';
+import { diskObstacle, missingDisk } from '../volumes/plan-operation.ts';
 import { findStackRevision } from './stack-revisions.ts';
 
 /** The settings in the stack's present revision, by the names of its volumes. */
@@ -45,4 +53,121 @@ export function mergedStorage(
     skipsDeploymentSnapshots,
     standbyPeriodMs: sourceOf('standby-every', 'standbyPeriodMs').standbyPeriodMs,
   });
+}
+
+/** The volumes that the service's tasks have created, with the settings of their mounts. */
+function* mountedWithSize(
+  tx: ReadTransaction,
+  spec: ServiceSpec,
+): Generator<readonly [Volume, VolumeStorage]> {
+  if (clusterMountsOf(spec.task).every(({ storage }) => storage === undefined)) return;
+  const { name: serviceName, labels, task } = spec;
+  const named = { serviceId: tx.serviceByName(serviceName)?.id ?? '', serviceName, labels };
+  for (let slot = 1; slot <= Math.min(replicasMaxOf(spec), tx.count('volume')); slot++)
+    for (const [name, storage] of mountStorageOf({ ...named, slot, spec: task })) {
+      const volume = tx.byName('volume', name);
+      if (volume?.isAutomatic === true) yield [volume, storage];
+    }
+}
+
+interface DiskChange {
+  readonly volume: Volume;
+  readonly disk: VolumeDisk;
+}
+
+/** The volumes with data that are smaller than the spec says, or are folders. */
+function diskChanges(tx: ReadTransaction, { volumes, services }: StackSpec): readonly DiskChange[] {
+  const changes = new Map<string, DiskChange>();
+  for (const [volume, storage] of [
+    ...services.flatMap((spec) => [...mountedWithSize(tx, spec)]),
+    ...volumes.map(({ name, storage }) => [tx.byName('volume', name), storage] as const),
+  ]) {
+    if (volume === undefined || volume.nodeId === '' || volume.isFresh) continue;
+    if (storage === undefined || storage.sizeBytes <= (volume.disk?.sizeBytes ?? 0)) continue;
+    const disk = { ...diskOf(storage), ...volume.disk, sizeBytes: storage.sizeBytes };
+    changes.set(volume.id, { volume, disk });
+  }
+  return [...changes.values()];
+}
+
+/** Such a volume does not hold up a deployment, which may be what brings its service back. */
+function isOutOfReach(tx: ReadTransaction, volume: Volume): boolean {
+  const node = tx.get('node', volume.nodeId);
+  if (node === undefined || node.status?.state === NodeState.DOWN) return true;
+  return volume.search !== undefined || (!volume.operation && isMissing(volume, node));
+}
+
+/**
+ * After the stack's objects are written. FAILED_PRECONDITION if a node cannot give its volumes their sizes. Changes of
+ * disks that were given up are tried again; returns the names of their volumes.
+ */
+export function startDiskChanges(tx: WriteTransaction, spec: StackSpec): readonly string[] {
+  const changes = diskChanges(tx, spec).filter(
+    ({ volume }) => volume.operation === undefined && !isOutOfReach(tx, volume),
+  );
+  if (changes.length === 0) return [];
+  const pendingBytes = pendingBytesIn((tx.unscoped ?? tx).list('volume'));
+  const needed = new Map<string, number>();
+  for (const { volume, disk } of changes) {
+    const node = (tx.unscoped ?? tx).get('node', volume.nodeId);
+    if (node === undefined) continue;
+    const othersBytes = needed.get(node.id) ?? pendingBytes(node);
+    const neededBytes = othersBytes + disk.sizeBytes - (volume.disk?.sizeBytes ?? 0);
+    needed.set(node.id, neededBytes);
+    const obstacle = diskObstacle(node, disk, neededBytes);
+    if (obstacle !== undefined)
+      throw new ClusterError(
+        'FAILED_PRECONDITION',
+        `volume ${nameOf(volume)} cannot get a size of ${humanMemory(disk.sizeBytes)}: ${obstacle}${othersBytes > 0 ? ' together with others' : ''}; ask for less, or move it with 'tsctl volume move'`,
+      );
+  }
+  const failed = changes.filter(({ volume }) => volume.failedOperation?.disk !== undefined);
+  for (const { volume } of failed) tx.update('volume', { ...volume, failedOperation: undefined });
+  return failed.map(({ volume }) => nameOf(volume));
+}
+
+/** After the deployment is written: what it does to disks besides growing them at once. */
+export function diskChangeWarnings(tx: ReadTransaction, spec: StackSpec): readonly string[] {
+  return diskChanges(tx, spec).flatMap(({ volume, disk }) => {
+    const what = `volume ${nameOf(volume)} gets a size of ${humanMemory(disk.sizeBytes)}`;
+    if (isOutOfReach(tx, volume)) return `${what} only when its node and its data are back`;
+    if (volume.disk !== undefined) return [];
+    return `${what}: the deployment waits until its files are copied, and its tasks restart once for that`;
+  });
+}
+
+export interface DiskWait {
+  readonly hasFailed: boolean;
+  readonly message: string;
+}
+
+/** Undefined once the volumes have the sizes that the revision asks for. `sinceMs`: the start of its deployment. */
+export function diskWait(
+  tx: ReadTransaction,
+  revision: StackRevision,
+  sinceMs: Ms,
+): DiskWait | undefined {
+  // A rollback restores service, and never depends on space.
+  if (revision.restoredRevision > 0) return undefined;
+  if (![...tx.list('volume')].some((one) => one.nodeId !== '' && missingDisk(one)))
+    return undefined;
+  let wait: DiskWait | undefined;
+  for (const { volume, disk } of diskChanges(tx, StackSpec.decode(revision.spec))) {
+    // Its task has not been replaced, or its size was changed by hand.
+    if (missingDisk(volume)?.sizeBytes !== disk.sizeBytes) continue;
+    const { operation, failedOperation: failed, nodeId } = volume;
+    const what = `volume ${nameOf(volume)}`;
+    if (isOutOfReach(tx, volume)) {
+      const status = tx.get('node', nodeId)?.status;
+      if (status?.state !== NodeState.DOWN || status.changedAtMs <= sinceMs) continue;
+      return { hasFailed: true, message: `${what} did not get its size: its node is down` };
+    }
+    if (operation === undefined && failed?.disk?.sizeBytes === disk.sizeBytes)
+      return { hasFailed: true, message: `${what}: ${operationText(volume)}` };
+    wait ??= {
+      hasFailed: false,
+      message: `${what} did not have its size by the deployment's deadline`,
+    };
+  }
+  return wait;
 }

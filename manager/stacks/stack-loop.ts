@@ -83,7 +83,9 @@ export class StackLoop implements LeaderLoop {
     // A removal may wait for a clone outside the stack.
     if (table === 'volume')
       return (
-        Boolean(old?.operation?.sourceId) || this.#open.has(object.spec?.labels[stackLabel] ?? '')
+        object.isAutomatic ||
+        Boolean(old?.operation?.sourceId) ||
+        this.#open.has(object.spec?.labels[stackLabel] ?? '')
       );
     // A global service needs a task on each node.
     return table === 'task' ? this.#open.has(object.labels[stackLabel] ?? '') : table === 'node';

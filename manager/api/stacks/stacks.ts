@@ -49,6 +49,7 @@ import type { ResolveImages } from '../images/resolve-images.ts';
 import { lostGuardWarnings } from '../../services/lost-guards.ts';
 import { serviceWarnings } from '../../services/service-warnings.ts';
 import { previousGood } from '../../stacks/restore-stack.ts';
+import { diskChangeWarnings } from '../../stacks/stack-disks.ts';
 import { requestRemoval, rollBackStack } from '../../stacks/stack-requests.ts';
 import {
   recordSnapshot,
@@ -172,6 +173,7 @@ export function stackHandlers(options: ControlOptions, resolve: ResolveImages): 
           ...apart.warnings,
           ...snapshot.warnings,
           ...keptSizeWarnings(tx, spec),
+          ...diskChangeWarnings(tx, spec),
           ...lostGuardWarnings(before, servicesOfStack(tx, name)),
           ...movedPortWarnings(before, spec),
           ...renamedWarnings(before, spec),
