@@ -1,10 +1,13 @@
+import { RollbackStackRequest } from '#proto';
 import type { CommandModule } from '../../command.ts';
 import { parseInteger } from '#spec/scalars/integer';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { countMax } from '#spec/service/settings/setting';
+import { addPlanFlags, isPlanWanted, planChange, withPlanCodes } from '../../plan/plan-change.ts';
+import type { PlanFlags } from '../../plan/plan-change.ts';
 import { rollbackStack } from '../../stack/rollback-stack.ts';
 
-interface Options {
+interface Options extends PlanFlags {
   readonly detach?: boolean;
   readonly quiet?: boolean;
   readonly to?: string;
@@ -29,22 +32,33 @@ export const command: CommandModule = {
       )
       .option('-q, --quiet', 'suppress progress output')
       .option('-d, --detach', 'exit immediately instead of waiting for the services');
+    addPlanFlags(command);
     addExamples(command, [
       '# Undo the last deployment',
       'tsctl stack rollback shop',
       'tsctl stack rollback shop --to 3',
       '# Undo a migration too',
+      'tsctl stack rollback --with-data --dry-run shop',
       'tsctl stack rollback --with-data shop',
     ]);
-    command.action(async (ref: string, options: Options) => {
+    const run = async (ref: string, options: Options): Promise<void> => {
       const toRevision =
         options.to === undefined ? 0 : parseInteger('--to', options.to, 1, countMax);
-      await rollbackStack(cli, await cli.connect(), ref, {
-        toRevision,
-        restoresData: options.withData === true,
+      const wanted = { toRevision, restoresData: options.withData === true };
+      const connection = await cli.connect();
+      if (isPlanWanted(options)) {
+        const planned = RollbackStackRequest.create({ ref, ...wanted });
+        const request = { kind: 'rollbackStack', rollbackStack: planned } as const;
+        return planChange(cli, connection, { request }, options);
+      }
+      await rollbackStack(cli, connection, ref, {
+        ...wanted,
         isDetached: options.detach === true,
         isQuiet: options.quiet === true,
       });
-    });
+    };
+    command.action((ref: string, options: Options) =>
+      withPlanCodes(options, () => run(ref, options)),
+    );
   },
 };

@@ -3,7 +3,13 @@
  * applying validate, resolve and write in the same way.
  */
 import { ClusterError, assert, hasCode, silentLogger, silentMetrics } from '#lib';
-import { ApplyPlanResponse, ChangePlan, KeptPlan, PlanChangesResponse } from '#proto';
+import {
+  ApplyPlanResponse,
+  ChangePlan,
+  KeptPlan,
+  PlanChangesResponse,
+  parseSnapshotId,
+} from '#proto';
 import type { CallContext, PlannedChange, RemoveStackRequest, RollbackStackRequest } from '#proto';
 import { planChanges, planDifferences } from '../../insight/plan/index.ts';
 import { removeListed } from '../../stacks/index.ts';
@@ -63,6 +69,19 @@ function warningsOf(answer: Answer): readonly string[] {
   if (answer.kind === 'rollbackStack') return answer.rollbackStack.warnings;
   if (answer.kind === 'removeStack') return answer.removeStack.warnings;
   return answer.kind === 'deployStack' ? answer.deployStack.warnings : [];
+}
+
+/** A rollback with data changes no field of its volumes. */
+function dataNotes(answer: Answer): readonly string[] {
+  const volumes = answer.kind === 'rollbackStack' ? answer.rollbackStack.volumes : [];
+  if (volumes.length === 0) return [];
+  return [
+    ...volumes.map(({ spec, operation }) => {
+      const { name } = parseSnapshotId(operation?.snapshot ?? '') ?? {};
+      return `the data of volume ${spec?.name} is replaced by its snapshot ${name}: what was written since then is kept only in a new snapshot`;
+    }),
+    'all services of the stack stop for that, and those that were running start again',
+  ];
 }
 
 const rollbackNote = 'the deployment would fail, and the current version would be restored';
@@ -149,7 +168,11 @@ export function planHandlers(
     }
     const states = { before, after: fork.readSnapshot() };
     const made = await planChanges(states, events, { clock, images, random, signal });
-    const notes = isFailing(change, made) ? [...made.notes, rollbackNote] : made.notes;
+    const notes = [
+      ...made.notes,
+      ...dataNotes(answer),
+      ...(isFailing(change, made) ? [rollbackNote] : []),
+    ];
     return { ...made, notes, warnings: warningsOf(answer) };
   };
 

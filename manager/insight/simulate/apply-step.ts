@@ -91,6 +91,7 @@ function addNodes(
     throw refused(`--add-nodes ${count}: a simulation has 1 to ${nodesMax} nodes`);
   const like = largest(cluster);
   const has = like?.description?.resources;
+  const report = like?.description?.volumeReport;
   const first = cluster.nodes.size;
   for (let at = 1; at <= count; at++) {
     const given = {
@@ -111,6 +112,7 @@ function addNodes(
         hostname: `new-${first + at}`,
         resources: given,
         platform,
+        volumeReport: report && { ...report, copies: [] },
       }),
     });
   }

@@ -60,7 +60,7 @@ export async function simulate(
   }
   if (!cluster.isSettled)
     notes.push('the simulation did not settle: an intermediate state is shown');
-  notes.push(...cluster.preemptions());
+  notes.push(...cluster.preemptions(), ...cluster.failoverNotes());
   const stayCount = countStayingTasks(cluster);
   if (stayCount > 0)
     notes.push(

@@ -12,7 +12,7 @@ import { isWaiting as isDependent } from '../../tasks/dependencies.ts';
 import { withoutTimes } from '../../tasks/job-config.ts';
 import type { PlannedPreemption } from '../../scheduling/attempt.ts';
 import { attachmentsOf, needsIngress } from '../../tasks/network-needs.ts';
-import { acceptsEmptyVolume } from '../../tasks/service-config.ts';
+import { acceptsEmptyVolume, acceptsStandby } from '../../tasks/service-config.ts';
 import {
   isOnNode,
   isStopped,
@@ -220,7 +220,7 @@ export class SimulatedCluster {
     if (node.status?.state === NodeState.DOWN)
       for (const task of this.tasks.ofNode(node.id))
         if (isWanted(task) && !acceptsEmptyVolume(this.#services.get(task.serviceId)))
-          this.#volumes.lose(task);
+          this.#volumes.lose(task, acceptsStandby(this.#services.get(task.serviceId)));
     this.#noteNode(node.id);
   }
 
@@ -240,6 +240,10 @@ export class SimulatedCluster {
 
   setVolume(volume: Volume): void {
     this.#volumes.set(volume);
+  }
+
+  failoverNotes(): readonly string[] {
+    return this.#volumes.failoverNotes();
   }
 
   /** Why a task is pending, from the scheduler's last attempt. */

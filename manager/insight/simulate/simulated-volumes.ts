@@ -1,4 +1,5 @@
-import { clusterVolumesOf } from '#spec/template/task-templates';
+import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
+import { NodeState, standbyCopy } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import type { ClusterView } from '#scheduler';
 import {
@@ -20,7 +21,10 @@ export class SimulatedVolumes {
   readonly #movesData: boolean;
   /** Names of volumes that every node can mount. */
   readonly #anywhere = new Set<string>();
-  readonly #shared = new Map<string, boolean>();
+  /** By name in lower case. */
+  readonly #volumes = new Map<string, Volume>();
+  /** The volumes that continue from their standby copy, by name, and its node. */
+  readonly #failovers = new Map<string, string>();
 
   constructor(view: ClusterView, nodeOf: NodeOf, movesData: boolean) {
     this.#view = view;
@@ -34,26 +38,58 @@ export class SimulatedVolumes {
     this.#view.volumes.set(name, isPinned ? volumeLocation(volume, this.#nodeOf) : undefined);
     if (!volume.isRemoving) this.#view.volumes.claim(name, spaceClaim(volume));
     if (isMountedAnywhere(volume)) this.#anywhere.add(name);
-    this.#shared.set(name.toLowerCase(), volume.spec?.isShared === true);
+    this.#volumes.set(name.toLowerCase(), volume);
   }
 
   isShared(name: string): boolean {
-    return this.#shared.get(name.toLowerCase()) === true;
+    return this.#volumes.get(name.toLowerCase())?.spec?.isShared === true;
   }
 
-  /** Pins the task's unused volumes to the node; false if another task in the same pass pinned one elsewhere. */
+  /** Pins the task's unused volumes to the node; false if another task in the same pass pinned one elsewhere, or took the space. */
   mount(task: Task, nodeId: string): boolean {
     if (this.#movesData) return true;
     const { volumes } = this.#view;
     const names = this.#namesOf(task);
     if (names.some((name) => (volumes.get(name)?.nodeId ?? nodeId) !== nodeId)) return false;
-    for (const name of names) if (volumes.get(name) === undefined) this.#pin(name, nodeId);
+    const [node, created] = [this.#nodeOf(nodeId), mountDisksOf(task)];
+    if (node !== undefined && volumes.lackOfSpace(node, names, created) !== undefined) return false;
+    for (const name of names.filter((one) => volumes.get(one) === undefined)) {
+      this.#pin(name, nodeId);
+      const volume = this.#volumes.get(name.toLowerCase());
+      const disk = (volume && spaceClaim(volume)?.disk) ?? created.get(name);
+      if (disk) volumes.claim(name, { volumeId: volume?.id ?? name, disk, nodeIds: [nodeId] });
+    }
     return true;
   }
 
   /** The task's node is lost, and with it the data. */
-  lose(task: Task): void {
-    for (const name of this.#namesOf(task)) this.#pin(name, task.nodeId);
+  lose(task: Task, usesStandby: boolean): void {
+    const names = this.#namesOf(task);
+    const standbyId = usesStandby ? this.#standbyOf(names) : undefined;
+    for (const name of names) {
+      this.#pin(name, standbyId ?? task.nodeId);
+      if (standbyId !== undefined) this.#failovers.set(name, standbyId);
+    }
+  }
+
+  /** One line for each volume that continues from its standby copy. */
+  failoverNotes(): readonly string[] {
+    return [...this.#failovers].flatMap(([name, nodeId]) => {
+      const node = this.#nodeOf(nodeId);
+      return node?.status?.state === NodeState.READY
+        ? `volume ${name} continues from its standby copy on ${node.description?.hostname || nodeId}, without the last writes`
+        : [];
+    });
+  }
+
+  /** The node that has a complete standby copy of all these volumes. */
+  #standbyOf(names: readonly string[]): string | undefined {
+    const volumes = names.map((name) => this.#volumes.get(name.toLowerCase()));
+    const node = this.#nodeOf(volumes[0]?.standby?.nodeId ?? '');
+    if (node?.status?.state !== NodeState.READY) return undefined;
+    const isThere = (one: Volume | undefined): boolean =>
+      one?.standby?.nodeId === node.id && (standbyCopy(one, node)?.epoch ?? 0) > 0;
+    return volumes.every(isThere) ? node.id : undefined;
   }
 
   #namesOf(task: Task): readonly string[] {

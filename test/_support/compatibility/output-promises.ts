@@ -38,6 +38,7 @@ const others: ReadonlySet<string> = new Set([
   'tsctl stack config',
   // Also user input, including charts; their plans have the same format as `service update`'s.
   'tsctl stack deploy',
+  'tsctl stack rollback',
   'tsctl apply',
   'tsctl chart install',
   'tsctl chart upgrade',

@@ -21,6 +21,7 @@ import {
   VolumeLossAction,
   VolumeSpec,
 } from '#proto';
+import { CopyPhase, HeldCopy, VolumeReport, VolumeStandby } from '#proto';
 import type { Node, Service, Task } from '#proto';
 import { parseToleration } from '#spec/placement/taint';
 import { ImageIndex } from '#scheduler';
@@ -187,6 +188,21 @@ test('tasks wait for a lost node that has their data, but data on a drained node
   const spec = ServiceSpec.create({ ...db.spec, volumeLoss: VolumeLossAction.EMPTY });
   const empty = await worldWith({ ...db, spec });
   t.regex((await simulate(empty, '--lose', 'zone=a')).out, /^db\.1 +a1 +[bc]1$/m);
+  const following = await worldWith({
+    ...db,
+    spec: { ...spec, volumeLoss: VolumeLossAction.STANDBY },
+  });
+  t.regex((await simulate(following, '--lose', 'zone=a')).out, waits);
+  await following.store.update((tx) => {
+    const [data, node] = [tx.get('volume', 'data'), tx.get('node', 'c1')];
+    const copies = [HeldCopy.create({ volumeId: 'data', epoch: 1, phase: CopyPhase.STANDBY })];
+    const volumeReport = VolumeReport.create({ copies });
+    const description = NodeDescription.create({ ...node?.description, volumeReport });
+    if (node) tx.update('node', { ...node, description });
+    if (data) tx.update('volume', { ...data, standby: VolumeStandby.create({ nodeId: 'c1' }) });
+  });
+  const { out } = await simulate(following, '--lose', 'zone=a');
+  t.regex(out, /volume data continues from its standby copy on c1[^]*^db\.1 +a1 +c1$/m);
 });
 
 test('with state in etcd, one manager is enough to replace tasks', async (t) => {
