@@ -177,7 +177,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
 
   fields(
     proto.VolumeSpec,
-    'driver isShared storage',
+    'driver isShared',
     {
       labels: sharing,
       options: (options) =>
@@ -318,7 +318,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     proto.Mount,
     // Content is copied, and a subpath is opened, without following links.
     `target isReadOnly tmpfsSizeBytes tmpfsMode isExisting isCopyDisabled content isShared subpath
-     isInMemory isOpenToAll storage`,
+     isInMemory isOpenToAll`,
     {
       source: (_, mount) => mountAccess(mount),
       // Another container could replace the file with a link, which the runtime would follow on the node.

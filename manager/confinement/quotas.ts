@@ -1,9 +1,10 @@
 /** How much of the cluster one stack may take without the host permission. Pure. */
-import { replicasMaxOf, reservationsOf } from '#proto';
-import type { Resources, Service } from '#proto';
+import { ContainerSpec, TaskSpec, clusterMountsOf, replicasMaxOf, reservationsOf } from '#proto';
+import type { Mount, Node, Resources, Service, Volume, VolumeStorage } from '#proto';
 import { limits } from '#spec/validation';
 import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../store/types.ts';
 import { isGlobal } from '../tasks/service-config.ts';
+import { slotMounting } from '../volumes/claims.ts';
 import { onStacks } from './fields.ts';
 import { stackOf } from './scope.ts';
 import type { FieldNeed } from './scope.ts';
@@ -42,6 +43,53 @@ function tasksOf(tx: ReadTransaction, service: Service): number {
   return Math.min(replicasMaxOf(service.spec), concurrent || Infinity);
 }
 
+const diskBytes = 'reserved bytes of disk';
+
+/** A standby copy takes as much again. */
+const bytesOf = (storage: VolumeStorage | undefined, sizeBytesMin = 0): number =>
+  Math.max(storage?.sizeBytes ?? 0, sizeBytesMin) * (storage?.standbyPeriodMs ? 2 : 1);
+
+const volumeBytes = ({ spec, disk }: Volume): number => bytesOf(spec?.storage, disk?.sizeBytes);
+
+/** What the volumes take that the mounts ask for, beyond what those among `existing` have. */
+function mountBytes(service: Service, existing: readonly Volume[]): number {
+  const { spec } = service;
+  const sized = clusterMountsOf(spec?.task).filter(({ storage }) => storage !== undefined);
+  const bytesFor = (mount: Mount): number => {
+    const count = mount.source.includes('{{') ? replicasMaxOf(spec) : 1;
+    const containers = [ContainerSpec.create({ mounts: [mount] })];
+    const alone = spec && { ...spec, task: TaskSpec.create({ containers }) };
+    const [prefix = ''] = mount.source.toLowerCase().split('{{');
+    return existing
+      .filter((one) => one.spec?.name.toLowerCase().startsWith(prefix))
+      .filter((one) => (slotMounting(service, alone, one.spec?.name ?? '') ?? Infinity) <= count)
+      .reduce(
+        (left, one) => left - Math.min(volumeBytes(one), bytesOf(mount.storage)),
+        count * bytesOf(mount.storage),
+      );
+  };
+  const distinct = new Map(sized.map((mount) => [mount.source, mount]));
+  return distinct.values().reduce((total, mount) => total + bytesFor(mount), 0);
+}
+
+/** Of the stack's volumes, and of those that its tasks have yet to create or grow. */
+function diskBytesOf(tx: ReadTransaction, stack: string): number {
+  const volumes = [...tx.list('volume')].filter(
+    ({ spec, isRemoving }) => !isRemoving && stackOf(spec) === stack,
+  );
+  const services = [...tx.byIndex('service', 'stack', stack)].filter((one) => !one.isRemoving);
+  return [...volumes.map(volumeBytes), ...services.map((one) => mountBytes(one, volumes))].reduce(
+    (total, bytes) => total + bytes,
+    0,
+  );
+}
+
+/** What volumes with a size have of the node's disk, and may still take. */
+function diskCapacity({ description }: Node): number {
+  const { freeBytes = 0, copies = [] } = description?.volumeReport ?? {};
+  return copies.reduce((total, { disk }) => total + (disk?.sizeBytes ?? 0), freeBytes);
+}
+
 export type Counted = Extract<TableName, 'service' | 'network' | 'volume' | 'secret' | 'config'>;
 
 function amountsOf(tx: ReadTransaction, table: Counted, object: AnyObject | undefined): Amounts {
@@ -52,6 +100,7 @@ function amountsOf(tx: ReadTransaction, table: Counted, object: AnyObject | unde
   if (isGone) return new Map();
   const amounts = new Map([[`${table}s`, 1]]);
   if ('data' in object) amounts.set(`bytes of ${table}s`, object.data.length);
+  if (table === 'volume') amounts.set(diskBytes, volumeBytes(object as Volume));
   if (table !== 'service') return amounts;
   const service = object as Service;
   const tasks = tasksOf(tx, service);
@@ -60,6 +109,7 @@ function amountsOf(tx: ReadTransaction, table: Counted, object: AnyObject | unde
     // The number of nodes is not the deployer's choice.
     ['tasks', isGlobal(service) ? 1 : tasks],
     ['published ports', service.spec?.endpoint?.ports.length ?? 0],
+    [diskBytes, mountBytes(service, [])],
     ...resourceAmounts(reservationsOf(service.spec?.task), tasks),
   ]);
 }
@@ -94,13 +144,17 @@ export function* quotaNeeds(
     ...(table === 'service' ? tx.byIndex(table, 'stack', stack) : tx.list(table)),
   ]);
   const capacity = sum(
-    [...tx.list('node')].map(({ description }) => resourceAmounts(description?.resources, 1)),
+    [...tx.list('node')].map((node) => [
+      ...resourceAmounts(node.description?.resources, 1),
+      [diskBytes, diskCapacity(node)] as const,
+    ]),
   );
   for (const [what] of grown) {
     const fixed = fixedQuotas.get(what);
     const max = fixed ?? Math.ceil((capacity.get(what) || Infinity) / 2);
-    const field = fixed === undefined ? reservationsField : (fieldsOf[what] ?? 'spec');
-    if ((used.get(what) ?? 0) > max)
+    const isDisk = what === diskBytes;
+    const field = fixed === undefined && !isDisk ? reservationsField : (fieldsOf[what] ?? 'spec');
+    if ((isDisk ? diskBytesOf(tx, stack) : (used.get(what) ?? 0)) > max)
       yield { ...onStacks(`having more than ${max} ${what}`, 'use less'), field };
   }
 }
