@@ -3,10 +3,14 @@
  * secret cannot reach the log. Pure.
  */
 import { ClusterError, durationText } from '#lib';
-import { ProviderType, RoleNames, ServiceSpec, jobClaims } from '#proto';
+import { ProviderType, RoleNames, ServiceSpec, jobClaims, parseSnapshotId } from '#proto';
 import type { AuditRecord, CallContext, ExecStart, Grant, LoginRule, Service } from '#proto';
 import { autoscaleText } from '#spec/service/syntax/autoscale';
 import type { Subject } from '../auth/subject.ts';
+import { findStack } from '../objects/refs.ts';
+import { previousGood } from '../stacks/restore-stack.ts';
+import { findStackRevision } from '../stacks/stack-revisions.ts';
+import { revisionForData, snapshotAfter } from '../stacks/stack-snapshots.ts';
 import { tableNames } from '../store/tables.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
@@ -36,6 +40,9 @@ interface Named {
   readonly start?: ExecStart;
   readonly rollback?: boolean;
   readonly toRevision?: number;
+  readonly restoresData?: boolean;
+  readonly snapshot?: string;
+  readonly includesOthers?: boolean;
   readonly provider?: string;
   readonly rule?: LoginRule;
   /** Of a silence. */
@@ -120,6 +127,27 @@ function detailOf(named: Named, method = ''): string {
   if (rollback === true) return 'rolled back';
   if (method.startsWith('clone')) return `as ${named.name ?? ''}`;
   return Array.isArray(grants) ? (grants as Grant[]).slice(0, 16).map(grantText).join(', ') : '';
+}
+
+/** For a call that takes, uses or removes a snapshot; undefined for others. */
+function snapshotDetail(tx: ReadTransaction, method: string, named: Named): string | undefined {
+  const { name, snapshot, includesOthers } = named;
+  if (method === 'createSnapshot') return name && `snapshot ${name}`;
+  if (method === 'cloneVolume') return `to ${name}${snapshot ? ` from snapshot ${snapshot}` : ''}`;
+  if (method === 'removeSnapshot' || method === 'restoreSnapshot')
+    return `snapshot ${snapshot}${includesOthers === true ? ', with the other volumes of its tasks' : ''}`;
+  if (named.restoresData !== true) return undefined;
+  try {
+    const stack = findStack(tx, named.ref ?? '');
+    const number =
+      revisionForData(tx, stack, named.toRevision ?? 0) ||
+      previousGood(tx, stack, findStackRevision(tx, stack, stack.revision)).number;
+    const used = parseSnapshotId(snapshotAfter(tx, stack, number).snapshot);
+    return `rolled back to revision ${number} with the data of snapshot ${used?.name}`;
+  } catch (error) {
+    if (error instanceof ClusterError) return 'rolled back with data';
+    throw error;
+  }
 }
 
 function silenceDetail({ kind, objectType, objectRef, stack, durationMs = 0 }: Named): string {
@@ -223,6 +251,10 @@ export function describeCall(
     address: cleaned(context.address),
     method: method.charAt(0).toUpperCase() + method.slice(1),
     object: cleaned(`${resource} ${nameIn(tx, resource, named)}`.trim()),
-    detail: cleaned(resource === 'auth-rule' ? ruleDetail(tx, given) : detailOf(named, method)),
+    detail: cleaned(
+      resource === 'auth-rule'
+        ? ruleDetail(tx, given)
+        : (snapshotDetail(tx, method, named) ?? detailOf(named, method)),
+    ),
   };
 }

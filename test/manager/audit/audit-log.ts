@@ -299,3 +299,23 @@ test('with an older manager, calls work without records, and the list says so', 
   );
   t.regex(await refusal(call('listAuditRecords', {})), /^FAILED_PRECONDITION: .*older version/);
 });
+
+test('records name the snapshot that a call uses', async (t) => {
+  const { call, records } = await aWorld();
+  const [ref, snapshot] = ['db', 'monday'];
+  await refusal(call('createSnapshot', { ref, name: snapshot }));
+  await refusal(call('restoreSnapshot', { ref, snapshot }));
+  await refusal(call('removeSnapshot', { ref, snapshot }));
+  await refusal(call('cloneVolume', { ref, snapshot, name: 'db2' }));
+  await refusal(call('rollbackStack', { ref: 'shop', restoresData: true }));
+  t.deepEqual(
+    (await records()).map(({ method, object, detail }) => `${method}|${object}|${detail}`),
+    [
+      'CreateSnapshot|volume db|snapshot monday',
+      'RestoreSnapshot|volume db|snapshot monday',
+      'RemoveSnapshot|volume db|snapshot monday',
+      'CloneVolume|volume db|to db2 from snapshot monday',
+      'RollbackStack|stack shop|rolled back with data',
+    ],
+  );
+});
