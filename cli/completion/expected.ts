@@ -68,7 +68,7 @@ function listedWords(help: string): readonly Candidate[] {
 /** Derived from the placeholder in the help text: `<node>`, `SERVICE=REPLICAS`, `<on|off>`. */
 function expectedValue(name: string, help: string): Expected {
   const [kind = '', more] = name.toLowerCase().split('=');
-  const kinds = kind.split('|');
+  const kinds = kind.split('|').map((one) => one.replace(/^volume@.*/, 'volume'));
   const live = liveKinds.filter((one) => kinds.includes(one));
   if (live.length > 0) return { ...nothing, live, behind: more === undefined ? '' : '=' };
   if (/^(?:file|dir)$/.test(kind)) return { ...nothing, isFile: true };
