@@ -13,8 +13,10 @@ import type {
 } from '#proto';
 import type { SizedVolumes } from '../../volumes/sized/sized-volumes.ts';
 import {
+  isPromised,
   missingSnapshot,
   outdatedSnapshots,
+  requireNotClosed,
   requireRoomFor,
   requireSnapshot,
   standbyFate,
@@ -106,6 +108,8 @@ export class SimulatedDisks implements SizedVolumes {
   async takeSnapshots(request: TakeSnapshots): Promise<boolean> {
     const { snapshot, base, isOnlyIfChanged } = request;
     const all = request.volumes.map((volume) => [volume.volumeId, this.#btrfs(volume)] as const);
+    for (const { volumeId, epoch } of isPromised(snapshot) ? request.volumes : [])
+      requireNotClosed(this.#host.get(volumeId)?.state, epoch);
     if (all.every(([, { snapshots }]) => snapshot in snapshots)) return true;
     const isUnchanged = (held: Held): boolean =>
       held.snapshots?.[base] === held.data && listOf(held).at(-1)?.id === base;
@@ -126,6 +130,7 @@ export class SimulatedDisks implements SizedVolumes {
   async removeSnapshots({ volume, ids, holders }: RemoveSnapshots): Promise<void> {
     const data = VolumeData.create(volume);
     const held = this.#btrfs(data);
+    if (ids.length > 0) requireNotClosed(held.state, data.epoch);
     const gone = listOf(held).filter(
       ({ id, kind, name }) => ids.includes(id) || (kind === 'copy' && holders.includes(name)),
     );

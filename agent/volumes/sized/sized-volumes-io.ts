@@ -27,8 +27,10 @@ import type { VolumeLocks } from '../volume-state.ts';
 import { createDataDisk, growDisk, mountDisk, readDisk, removeDisk } from './disk-io.ts';
 import type { SizedVolumes } from './sized-volumes.ts';
 import {
+  isPromised,
   missingSnapshot,
   outdatedSnapshots,
+  requireNotClosed,
   requireRoomFor,
   requireSnapshot,
 } from './snapshot-rules.ts';
@@ -95,8 +97,11 @@ export class SizedVolumeDisks implements SizedVolumes {
     const { volumes } = request;
     const disks = await Promise.all(volumes.map((volume) => this.subvolumesOf(volume)));
     const isSettled = volumes.every(({ volumeId }) => this.#settled.has(volumeId));
-    const take = (): Promise<boolean> =>
-      takeAll(disks, isSettled ? request : { ...request, isOnlyIfChanged: false }, pids);
+    const take = async (): Promise<boolean> => {
+      if (isPromised(request.snapshot))
+        for (const volume of volumes) await this.#requireNotClosed(volume);
+      return takeAll(disks, isSettled ? request : { ...request, isOnlyIfChanged: false }, pids);
+    };
     const locked = [...new Map(disks.map((disk) => [disk.root, disk])).values()].reduce(
       (inner, disk) => () => disk.locked(inner),
       take,
@@ -108,6 +113,11 @@ export class SizedVolumeDisks implements SizedVolumes {
     return isTaken;
   }
 
+  /** With the lock of the disk, which a move takes after it has closed the volume. */
+  async #requireNotClosed({ volumeId, epoch }: VolumeData): Promise<void> {
+    requireNotClosed(await readState(this.#locks.pathOf(volumeId)), epoch);
+  }
+
   async listSnapshots(volume: VolumeData): Promise<readonly string[]> {
     return (await (await this.subvolumesOf(volume)).list()).snapshots.map(({ id }) => id);
   }
@@ -116,6 +126,7 @@ export class SizedVolumeDisks implements SizedVolumes {
     const data = VolumeData.create(volume);
     const disk = await this.subvolumesOf(data);
     await disk.locked(async () => {
+      if (ids.length > 0) await this.#requireNotClosed(data);
       const found = (await disk.list()).snapshots.filter(
         ({ id, kind, name }) => ids.includes(id) || (kind === 'copy' && holders.includes(name)),
       );

@@ -3,6 +3,7 @@ import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
 import { isUserSnapshot, parseSnapshotId } from '#proto';
 import type { Snapshot, SnapshotKind, TakeSnapshots } from '#proto';
+import type { VolumeState } from '../volume-state.ts';
 
 /** Of those that only users delete. btrfs slows down with hundreds of snapshots. */
 const manualMax = 100;
@@ -16,6 +17,22 @@ export function requireSnapshot(id: string): Snapshot {
 
 export const missingSnapshot = ({ name }: Snapshot): ClusterError =>
   new ClusterError('NOT_FOUND', `snapshot ${name} no longer exists`);
+
+/**
+ * UNAVAILABLE once the volume is closed for the last pass of a move, which would not bring a later change of its
+ * snapshots along.
+ */
+export function requireNotClosed(state: VolumeState | undefined, epoch: number): void {
+  if (state?.phase === 'closed' && state.epoch >= epoch)
+    throw new ClusterError(
+      'UNAVAILABLE',
+      'the volume is being moved or restored: try again when that is done',
+    );
+}
+
+/** Whether somebody has been told that the snapshot exists, and counts on it. */
+export const isPromised = (id: string): boolean =>
+  ['manual', 'deployment'].includes(requireSnapshot(id).kind);
 
 /** ALREADY_EXISTS or LIMIT_EXCEEDED if a user cannot have this snapshot too. */
 export function requireRoomFor(added: Snapshot, present: readonly Snapshot[]): void {
