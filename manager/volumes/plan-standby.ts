@@ -113,6 +113,9 @@ export function withTarget(volume: Volume, target: Target, facts: StandbyFacts):
   return { ...volume, standby };
 }
 
+/** The name of a move's snapshots. It is not that of the node's standby copy, whose recorded snapshot they would replace. */
+export const moveHolderOf = (nodeId: string): string => `move-${nodeId}`;
+
 /** While a volume moves to its standby's node, the passes of the move update the copy. */
 export const isUpdatable = (volume: Volume): boolean =>
   !isLeaving(volume) && volume.move?.nodeId !== volume.standby?.targetId;
@@ -141,7 +144,8 @@ export function afterUpdate(standby: VolumeStandby, update: Update, atMs: Ms): V
     return update.error === standby.error ? standby : { ...standby, error: update.error };
   const done = { ...standby, nodeId: standby.targetId, atMs, error: '' };
   if (update.kind === 'copied') return { ...done, snapshot: update.snapshot, isIdle: false };
-  const isRecent = standby.isIdle && standby.error === '' && atMs < standby.atMs + idleRecordMs;
+  const ageMs = atMs - standby.atMs;
+  const isRecent = standby.isIdle && standby.error === '' && ageMs >= 0 && ageMs < idleRecordMs;
   return isRecent ? standby : { ...done, isIdle: true };
 }
 
@@ -169,8 +173,9 @@ export function leftoversOf(
   const isLeft = (node: Node): boolean =>
     isReady(node) && !used.includes(node.id) && (isCovered || node === home);
   const holders = heldCopy(volume, home)?.holders ?? [];
+  const needed = [...used, moveHolderOf(volume.move?.nodeId ?? '')];
   return {
     nodeIds: holding.filter(isLeft).map(({ id }) => id),
-    holders: holders.filter((name) => !used.includes(name) && !cloneIds.has(name)),
+    holders: holders.filter((name) => !needed.includes(name) && !cloneIds.has(name)),
   };
 }

@@ -24,6 +24,7 @@ import {
   beginDiskChange,
   diskDueMs,
   endOperation,
+  failOperation,
   isWithdrawn,
   withReportedDisk,
 } from './plan-operation.ts';
@@ -170,6 +171,9 @@ function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts):
   const { nodes } = facts;
   const successor = findSuccessor(volume, source, nodes);
   if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes, facts.nowMs));
+  // A clone would hold a snapshot of its original for ever.
+  if (source === undefined && volume.operation !== undefined)
+    return write(failOperation(volume, 'its node was removed', facts.nowMs));
   const emptyAtMs = source === undefined ? 0 : (source.status?.changedAtMs ?? 0) + lossDelayMs;
   if (facts.nowMs < emptyAtMs) return none;
   if (facts.acceptedStandby !== undefined)

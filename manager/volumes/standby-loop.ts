@@ -108,8 +108,9 @@ export class StandbyLoop implements LeaderLoop {
       const periodMs = standbyPeriodOf(volume);
       const isBehind = error !== '' || nodeId !== node.id;
       const lastMs = this.#tried.get(volume.id)?.atMs ?? atMs;
-      // The clock may have been set back.
-      return Math.min(lastMs, facts.nowMs) + (isBehind ? Math.min(periodMs, retryMs) : periodMs);
+      // The clock was set back, or that of an earlier leader was ahead.
+      if (lastMs > facts.nowMs) return 0;
+      return lastMs + (isBehind ? Math.min(periodMs, retryMs) : periodMs);
     };
     return [
       {

@@ -28,6 +28,7 @@ import { nextUserOf } from './claims.ts';
 import { lastUsedCopies } from './find-data.ts';
 import { lineageOf } from './node-requests.ts';
 import { afterFailedStep, afterStep, diskDueMs, isSameOperationStep } from './plan-operation.ts';
+import { moveHolderOf } from './plan-standby.ts';
 import { runOperation } from './run-operation.ts';
 import { afterFailure, lossDelayMs, planVolume } from './plan-volume.ts';
 import type { VolumeFacts, VolumeStep } from './plan-volume.ts';
@@ -45,7 +46,7 @@ import {
   wasOpened,
 } from './volume-users.ts';
 
-/** Maximum volumes copied or deleted concurrently. */
+/** Maximum concurrent jobs of one kind, so that slow moves or waiting clones hold up no failover. */
 const jobsMax = 8;
 /** Unfinished moves are checked again after this, even without an event. */
 const recheckMs: Ms = 5_000;
@@ -69,12 +70,19 @@ interface VolumeTasks {
 
 type Job = Extract<VolumeStep, { readonly kind: 'copy' | 'operate' | 'remove' }>;
 
+interface RunningJob {
+  readonly kind: string;
+  /** What it was started for. */
+  readonly key: string;
+  readonly abort: AbortController;
+}
+
 export class VolumeMover implements LeaderLoop {
   readonly #options: VolumeMoverOptions;
   readonly #loop: ReconcileLoop;
   readonly #abort = new AbortController();
-  /** By volume id; `key` identifies what the job was started for. */
-  readonly #jobs = new Map<string, { readonly key: string; readonly abort: AbortController }>();
+  /** By volume id. */
+  readonly #jobs = new Map<string, RunningJob>();
   /** Tasks that wait for a node and mount volumes. */
   readonly #waiting = new Map<string, Task>();
   readonly #moved: Counter;
@@ -158,6 +166,7 @@ export class VolumeMover implements LeaderLoop {
     const byName = this.#waitingByVolume(image);
     const nodes = image.count('volume') === 0 ? [] : [...image.list('node')];
     const lastUsed = lastUsedCopies(nodes);
+    const failovers: Volume[] = [];
     this.#awaitsStack = false;
     for (const volume of image.list('volume')) {
       this.#awaitsStack ||= Boolean(volume.operation?.stack);
@@ -166,7 +175,16 @@ export class VolumeMover implements LeaderLoop {
       this.#loop.triggerAt(recheckAtMs(image, volume, tasks, clock.now()));
       const reported = { nodes, lastUsed: lastUsed.get(volume.id) };
       const step = await this.#plan(image, volume, tasks, reported, signal);
-      await this.#take(volume, step);
+      const isFailover = step.kind === 'write' && step.volume.failover !== volume.failover;
+      if (isFailover) failovers.push(step.volume);
+      await this.#take(volume, isFailover ? { kind: 'none' } : step);
+    }
+    // In one commit: their node may be back before a second one, with later writes in the task's other volume.
+    for (const group of Map.groupBy(failovers, ({ failover }) => failover?.standbyAtMs).values()) {
+      await store.update((tx) => {
+        for (const volume of group) tx.update('volume', volume);
+      });
+      for (const volume of group) this.#noteFailover(volume);
     }
     return clock.monotonic() - startedAt;
   }
@@ -258,18 +276,21 @@ export class VolumeMover implements LeaderLoop {
     if (running !== undefined && running.key !== key) running.abort.abort();
     if (step.kind === 'write') {
       await store.batch([step.volume], (tx, next) => tx.update('volume', next));
-      if (step.volume.failover !== volume.failover) this.#noteFailover(step.volume);
       this.#noteGivenUp(volume, step.volume);
     } else if (step.kind === 'delete')
       await store.batch([volume.id], (tx, id) => tx.remove('volume', id));
-    else if (step.kind !== 'none' && running === undefined && this.#jobs.size < jobsMax)
+    else if (step.kind !== 'none' && running === undefined && this.#hasRoomFor(step))
       void this.#run(volume, step, key);
+  }
+
+  #hasRoomFor(job: Job): boolean {
+    return [...this.#jobs.values()].filter(({ kind }) => kind === kindOf(job)).length < jobsMax;
   }
 
   async #run(volume: Volume, job: Job, key: string): Promise<void> {
     const { clock, log } = this.#options;
     const abort = new AbortController();
-    this.#jobs.set(volume.id, { key, abort });
+    this.#jobs.set(volume.id, { kind: kindOf(job), key, abort });
     const name = volume.spec?.name ?? volume.id;
     try {
       if (job.kind === 'remove') await this.#remove(volume, job.copy, abort.signal);
@@ -328,7 +349,7 @@ export class VolumeMover implements LeaderLoop {
   /** Two passes may begin within a millisecond. */
   #nextSnapshot(nodeId: string): string {
     this.#snapshotAtMs = Math.max(this.#snapshotAtMs + 1, this.#options.clock.now());
-    return snapshotId(this.#snapshotAtMs, 'copy', nodeId);
+    return snapshotId(this.#snapshotAtMs, 'copy', moveHolderOf(nodeId));
   }
 
   async #operate(volume: Volume, operation: VolumeOperation, signal: AbortSignal): Promise<void> {
@@ -450,6 +471,9 @@ function recheckAtMs(image: ReadTransaction, volume: Volume, tasks: VolumeTasks,
     isActive || isAwaited ? 0 : Math.min(...dueMs, diskDueMs(volume)),
   );
 }
+
+const kindOf = (job: Job): string =>
+  job.kind === 'operate' ? `operate/${job.operation.kind}` : 'copy or remove';
 
 /** Equal for two steps that do the same work. */
 function keyOf({ epoch, move }: Volume, step: VolumeStep): string {

@@ -42,19 +42,22 @@ export function companions(tx: ReadTransaction, task: Task, volume: Volume): rea
     .filter(({ id, nodeId }) => id !== volume.id && nodeId !== '');
 }
 
-/** The ready node with a standby copy of the volume, if the task could have all its volumes there. */
+/** The ready node with a standby copy of the volume, if the task could have all its volumes there from one moment. */
 export function standbyFor(tx: ReadTransaction, task: Task, volume: Volume): Node | undefined {
   const node = tx.get('node', volume.standby?.nodeId ?? '');
   if (node?.status?.state !== NodeState.READY) return undefined;
-  const isThere = (one: Volume): boolean =>
-    one.nodeId === node.id ||
-    (one.standby?.nodeId === node.id && (standbyCopy(one, node)?.epoch ?? 0) > 0);
-  // Those that its node still has can be moved.
+  const { snapshot, atMs } = volume.standby ?? {};
+  const hasCopy = (one: Volume): boolean =>
+    one.standby?.nodeId === node.id &&
+    one.standby.snapshot === snapshot &&
+    (standbyCopy(one, node)?.epoch ?? 0) > 0;
+  // Any other volume that is not lost has later writes, as when it was the first of a move to arrive.
+  const usesCopy = (one: Volume): boolean =>
+    one.nodeId === node.id && one.failover?.standbyAtMs === atMs;
   const isLostToo = (one: Volume): boolean =>
     isLost(one, (id) => tx.get('node', id)) || isMissing(one, tx.get('node', one.nodeId));
-  return [volume, ...companions(tx, task, volume).filter(isLostToo)].every(isThere)
-    ? node
-    : undefined;
+  const fits = (one: Volume): boolean => usesCopy(one) || (isLostToo(one) && hasCopy(one));
+  return hasCopy(volume) && companions(tx, task, volume).every(fits) ? node : undefined;
 }
 
 /** Whether stopped services of the stack still have tasks on nodes that are not down. */
