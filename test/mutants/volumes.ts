@@ -39,4 +39,52 @@ export const volumeMutants: readonly Mutant[] = [
     ],
     suite: sim('volumes', 40),
   },
+  {
+    name: 'snapshot-after-last-pass',
+    breaks: 'a snapshot that was acknowledged survives a move',
+    edits: [
+      {
+        file: 'agent/volumes/sized/snapshot-rules.ts',
+        find: "state?.phase === 'closed' && state.epoch >= epoch",
+        replace: "state?.phase === 'closed' && state.epoch > epoch",
+      },
+    ],
+    suite: sim('volumes', 40),
+  },
+  {
+    name: 'move-replaces-standby-snapshot',
+    breaks: 'after a failover the volumes of a task are from one moment',
+    edits: [
+      {
+        file: 'manager/volumes/plan-standby.ts',
+        find: 'string => `move-${nodeId}`;',
+        replace: 'string => nodeId;',
+      },
+    ],
+    suite: sim('volumes', 40),
+  },
+  {
+    name: 'failover-beside-later-volume',
+    breaks: 'a volume does not fail over by itself if another one of its task has later writes',
+    edits: [
+      {
+        file: 'manager/volumes/volume-users.ts',
+        find: 'usesCopy(one) || (isLostToo(one) && hasCopy(one))',
+        replace: '!isLostToo(one) || hasCopy(one)',
+      },
+    ],
+    suite: sim('volumes', 40),
+  },
+  {
+    name: 'last-standby-overwritten',
+    breaks: 'a standby copy is set aside when its volume gets other data',
+    edits: [
+      {
+        file: 'agent/volumes/sized/snapshot-rules.ts',
+        find: "state.lineage !== lineage && state.head !== '' ? 'set aside' : 'replace'",
+        replace: "'replace'",
+      },
+    ],
+    suite: sim('volumes', 40),
+  },
 ];

@@ -13,6 +13,7 @@ import { ClusterNetwork } from './cluster-network.ts';
 import { NodeStreams } from './node-streams.ts';
 import { VolumeDisk } from './volumes-disk.ts';
 import { Records } from './volumes-records.ts';
+import { States } from './volumes-states.ts';
 
 const machineCount = 4;
 const formMs: Ms = 60_000;
@@ -34,6 +35,9 @@ export class VolumesCluster {
   readonly clock: VirtualClock;
   readonly network: ClusterNetwork;
   readonly records: Records;
+  readonly states: States;
+  /** Whether the user has volumes with a size. */
+  readonly isSized: boolean;
   readonly machines: readonly Machine[];
   readonly trace: (text: string) => void;
   /** An unexpected error that ended a daemon. */
@@ -46,14 +50,24 @@ export class VolumesCluster {
   readonly #managerCount: number;
   #hostCount = 0;
 
-  constructor(clock: VirtualClock, random: Random, trace: (text: string) => void) {
+  constructor(
+    clock: VirtualClock,
+    random: Random,
+    trace: (text: string) => void,
+    isSized: boolean,
+  ) {
     this.clock = clock;
+    this.isSized = isSized;
     this.trace = trace;
     this.#random = random;
     this.network = new ClusterNetwork(clock, random.fork('network'));
     this.#streams = new NodeStreams(random.fork('streams'), 100 + random.below(4_000));
     this.#managerCount = random.below(4) === 0 ? 3 : 1;
-    this.records = new Records(() => this.#copies(), trace);
+    this.records = new Records(() => this.copiesOn(this.machines), trace);
+    this.states = new States(this.records, (nodeId) => {
+      const machine = this.machines.find(({ host }) => host.id === nodeId);
+      return machine && folderOf(machine);
+    });
     this.machines = Array.from({ length: machineCount }, (_, at) => {
       const [name, isManager] = [`h${at + 1}`, at < this.#managerCount];
       const host = this.#newHost(
@@ -83,6 +97,24 @@ export class VolumesCluster {
     return host?.manager?.store.view(read);
   }
 
+  /** Checks the rules, and lets the tasks write. */
+  afterEvent(): void {
+    if (!this.isSized) return this.records.afterEvent();
+    const volumes = this.leader()?.manager?.store.view((tx) => [...tx.list('volume')]);
+    this.states.afterEvent(volumes ?? [], this.clock.now());
+    this.records.afterEvent();
+    this.states.sample(this.clock.now());
+  }
+
+  /** Everything on their disks, also on those that are off or not mounted. */
+  copiesOn(machines: readonly Machine[]): readonly string[] {
+    const { cloneIds } = this.records;
+    return machines.flatMap(({ disk, mountPoint }) => [
+      ...disk.states(cloneIds),
+      ...mountPoint.states(cloneIds),
+    ]);
+  }
+
   areReady(): boolean {
     const isReady = (tx: ReadTransaction): boolean =>
       this.machines.every(({ host }) => tx.get('node', host.id)?.status?.state === NodeState.READY);
@@ -107,14 +139,15 @@ export class VolumesCluster {
 
   /** The machine of a worker is destroyed, and a new one joins. */
   async replace(machine: Machine): Promise<void> {
-    const copies = [...machine.disk.copies(), ...machine.mountPoint.copies()];
+    const copies = this.copiesOn([machine]);
     Object.assign(machine, { disk: new VolumeDisk(), mountPoint: new VolumeDisk() });
     const { id } = machine.host;
     this.hasDestroyedDisks = true;
     this.#renew(machine);
     const isReady = (tx: ReadTransaction): boolean =>
       tx.get('node', id)?.status?.state === NodeState.READY;
-    this.records.destroyed(copies, () => this.view(isReady) !== false);
+    const others = this.machines.map(({ disk }) => disk);
+    this.records.destroyed(copies, () => this.view(isReady) !== false, others);
     await this.#join([machine]);
   }
 
@@ -138,6 +171,7 @@ export class VolumesCluster {
     this.#renew(first, { first: firstObjects(id), seed: restoredState(backup, self).seed }, id);
     for (const machine of refused) this.#renew(machine);
     this.records.clusterRestored([...backup.list('volume')].map((volume) => volume.id));
+    this.states.clusterRestored();
     this.#boot(first);
     await this.#join(refused);
   }
@@ -216,29 +250,33 @@ export class VolumesCluster {
     return host;
   }
 
-  /** A container starts. Its variable VOLUME has the name of the volume that it writes to. */
+  /** A container starts. Its variable VOLUME names the volume at /data that it writes to, and WAL the one at /wal. */
   #started({ id, runtime, files }: SimHost, plan: ContainerPlan): void {
-    const name = plan.env.find((line) => line.startsWith('VOLUME='))?.slice('VOLUME='.length);
-    const volumeId = plan.mounts
-      .find(({ target }) => target === '/data')
-      ?.source.split('/')
-      .at(-2);
-    if (name === undefined || volumeId === undefined) return;
-    this.records.started({
-      what: `task ${plan.taskId.slice(0, 6)} on ${id}`,
-      name,
-      volumeId,
-      folder: files.clusterVolumes,
-      acceptsLoss: plan.env.includes('ACCEPTS_LOSS=1'),
-      isRunning: () => runtime.stats(plan) !== undefined,
-    });
-  }
-
-  #copies(): readonly string[] {
-    return this.machines.flatMap(({ disk, mountPoint }) => [
-      ...disk.copies(),
-      ...mountPoint.copies(),
-    ]);
+    const what = `task ${plan.taskId.slice(0, 6)} on ${id}`;
+    const folder = files.clusterVolumes;
+    const mounted = Object.entries({ 'VOLUME=': '/data', 'WAL=': '/wal' }).flatMap(
+      ([key, path]) => {
+        const name = plan.env.find((line) => line.startsWith(key))?.slice(key.length);
+        const volumeId = plan.mounts
+          .find(({ target }) => target === path)
+          ?.source.split('/')
+          .at(-2);
+        return name === undefined || volumeId === undefined ? [] : { name, volumeId };
+      },
+    );
+    if (mounted.length > 1)
+      this.states.pairStarted(
+        what,
+        mounted.map(({ volumeId }) => folder.read(volumeId)),
+      );
+    for (const volume of mounted)
+      this.records.started({
+        what,
+        ...volume,
+        folder,
+        acceptsLoss: plan.env.includes('ACCEPTS_LOSS=1'),
+        isRunning: () => runtime.stats(plan) !== undefined,
+      });
   }
 }
 

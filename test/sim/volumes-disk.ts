@@ -5,6 +5,31 @@ import { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
 export class VolumeDisk extends SimulatedVolumes {
   isFull = false;
 
+  /** The data of the volume's complete standby copy. */
+  standby(volumeId: string): string | undefined {
+    const standby = this.sized.standbys.get(volumeId);
+    return standby?.snapshots[standby.head];
+  }
+
+  /** Every state that a user could get from this disk: also those of snapshots and standby copies. */
+  states(ignoredIds: ReadonlySet<string>): readonly string[] {
+    const states: string[] = [];
+    const add = (snapshots: Readonly<Record<string, string>> = {}): void => {
+      for (const id in snapshots) if (!id.includes('.copy.')) states.push(snapshots[id] ?? '');
+    };
+    for (const [id, { data, snapshots }] of this.held()) {
+      if (ignoredIds.has(id)) continue;
+      states.push(data);
+      add(snapshots);
+    }
+    for (const [id, { head, snapshots }] of this.sized.standbys) {
+      if (ignoredIds.has(id)) continue;
+      states.push(snapshots[head] ?? '');
+      add(snapshots);
+    }
+    return states;
+  }
+
   override receive(...[request, chunks]: Parameters<SimulatedVolumes['receive']>): Promise<void> {
     return super.receive(request, this.#whileRoom(chunks));
   }

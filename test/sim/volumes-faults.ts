@@ -6,6 +6,8 @@ import type { Machine, VolumesCluster } from './volumes-cluster.ts';
 /** Longer than `--on-volume-loss empty` waits. */
 export const longMs: Ms = 75_000;
 
+const largeDiskBytes = 2 ** 40;
+
 export class VolumeFaults {
   readonly #cluster: VolumesCluster;
   readonly #random: Random;
@@ -28,6 +30,7 @@ export class VolumeFaults {
       (machine) => this.#pause(machine),
       (machine) => this.#fillDisk(machine),
       (machine) => this.#crashTask(machine),
+      ...(this.#cluster.isSized ? [(machine: Machine) => this.#shrinkDisk(machine)] : []),
     ];
     const { clock, machines } = this.#cluster;
     return kinds.map((inject) => () => {
@@ -49,13 +52,13 @@ export class VolumeFaults {
       machine.host.resume();
       this.#cluster.boot(machine, true);
       machine.disk.isFull = false;
+      if (this.#cluster.isSized) machine.disk.resize(largeDiskBytes);
     }
   }
 
-  /** The node is away for `longMs`. */
-  lose(machine: Machine): void {
-    if (this.#random.below(2) === 0) this.powerOff(machine, longMs);
-    else this.#cutOff(machine, longMs);
+  lose(machine: Machine, durationMs = longMs): void {
+    if (this.#random.below(2) === 0) this.powerOff(machine, durationMs);
+    else this.#cutOff(machine, durationMs);
   }
 
   powerOff(machine: Machine, durationMs = this.#outageMs(machine)): void {
@@ -118,6 +121,13 @@ export class VolumeFaults {
     this.#cluster.clock.after(this.#random.below(40_000), () => {
       folder.isFull = false;
     });
+  }
+
+  /** Until the faults end, it has room for a few volumes at most. */
+  #shrinkDisk({ disk, host }: Machine): void {
+    const mebibytes = this.#random.below(1_500);
+    this.#cluster.trace(`the disk of ${host.id} has ${mebibytes} MiB for volumes`);
+    disk.resize(mebibytes * 2 ** 20);
   }
 
   #crashTask({ host }: Machine): void {

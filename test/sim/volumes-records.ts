@@ -4,10 +4,12 @@
  * never at epochs, phases or the managers' list of copies.
  *
  * Every task appends a numbered record after every event. The records that follow an empty volume or a restored archive are
- * one history, and a copy is the text `HISTORY:COUNT`, which stands for the first COUNT records of it.
+ * one history, and a copy is the text `HISTORY:COUNT`, which stands for the first COUNT records of it. A return to a snapshot
+ * or to a standby copy begins a history too.
  */
 import type { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
 import { check } from './sim-failure.ts';
+import type { VolumeDisk } from './volumes-disk.ts';
 
 export interface History {
   readonly id: number;
@@ -19,6 +21,8 @@ export interface History {
   isCurrent: boolean;
   /** The last copy may be gone: a restore replaced it, or its disk was destroyed. */
   mayBeGone: boolean;
+  /** The history from whose snapshot or standby copy it began. */
+  parent?: History;
   /** A disk with all its records was destroyed. */
   wasHit: boolean;
   /** The managers still take the node of that disk for ready, and may delete a copy that was equal. */
@@ -36,16 +40,45 @@ export interface Writer {
   isRunning(): boolean;
 }
 
+/** A state to which a volume may go back. */
+interface Return {
+  readonly volumeId: string;
+  readonly data: string;
+  /** The earlier data is on another node, where a task may still write to it. */
+  readonly isElsewhere: boolean;
+}
+
+/** A standby copy that has the last records that are left of a history. */
+interface LastStandby {
+  readonly history: History;
+  readonly count: number;
+  readonly folder: SimulatedVolumes;
+}
+
+const countIn = (copy: string, { id }: History): number =>
+  copy.startsWith(`${id}:`) ? Number(copy.split(':')[1]) : -1;
+
 export const textOf = ({ id, count }: History): string => `${id}:${count}`;
 
 const countOf = (history: History, copies: readonly string[]): number =>
   copies.filter((copy) => copy === textOf(history)).length;
+
+const isLeft = ({ history, count }: LastStandby, copies: readonly string[]): boolean =>
+  copies.some((copy) => countIn(copy, history) >= count);
 
 export class Records {
   readonly histories: History[] = [];
   /** Ids of the volumes that a command in progress may remove. */
   removing: readonly string[] = [];
   written = 0;
+  /** What clones have does not count as a copy of their originals. */
+  readonly cloneIds = new Set<string>();
+  readonly #returns = new Set<Return>();
+  /** By volume id, all states that it could ever go back to. */
+  readonly #returned = new Map<string, readonly string[]>();
+  /** Ids of the volumes that have failed over, and have had no task since. */
+  readonly #failingOver = new Set<string>();
+  #lastStandbys: readonly LastStandby[] = [];
   readonly #copies: () => readonly string[];
   readonly #trace: (text: string) => void;
   readonly #writers = new Map<Writer, History | undefined>();
@@ -95,6 +128,26 @@ export class Records {
     for (const id of volumeIds) this.#removed.add(id);
   }
 
+  /** The volume's next task may find this state. Returns a function that withdraws that. */
+  mayReturn(volumeId: string, data: string, isElsewhere: boolean): () => void {
+    const allowed = { volumeId, data, isElsewhere };
+    this.#returns.add(allowed);
+    this.#returned.set(volumeId, [...(this.#returned.get(volumeId) ?? []), data]);
+    return () => void this.#returns.delete(allowed);
+  }
+
+  /** The standby copy in this folder becomes the data. */
+  failsOver(volumeId: string, folder: SimulatedVolumes | undefined): void {
+    this.#failingOver.add(volumeId);
+    this.#lastStandbys = this.#lastStandbys.filter(
+      (one) => one.history.volumeId !== volumeId || one.folder !== folder,
+    );
+  }
+
+  isFailingOver(volumeId: string): boolean {
+    return this.#failingOver.has(volumeId);
+  }
+
   /** The user sends an archive, which begins a history. */
   offer(name: string, volumeId: string): History {
     const replaced = [...this.current(name)];
@@ -112,13 +165,23 @@ export class Records {
   }
 
   /** A disk with these copies no longer exists. */
-  destroyed(copies: readonly string[], isUnnoticed: () => boolean): void {
+  destroyed(
+    copies: readonly string[],
+    isUnnoticed: () => boolean,
+    others: readonly VolumeDisk[],
+  ): void {
     const left = this.#copies();
+    this.#lastStandbys = this.#lastStandbys.filter((one) => isLeft(one, left));
     for (const history of this.histories) {
       if (!copies.includes(textOf(history))) continue;
       history.wasHit = true;
       history.isHitUnnoticed = isUnnoticed;
-      history.mayBeGone ||= !left.includes(textOf(history));
+      if (history.mayBeGone || left.includes(textOf(history))) continue;
+      history.mayBeGone = true;
+      for (const folder of this.#failingOver.has(history.volumeId) ? [] : others) {
+        const count = countIn(folder.standby(history.volumeId) ?? '', history);
+        if (count >= 0) this.#lastStandbys = [...this.#lastStandbys, { history, count, folder }];
+      }
     }
   }
 
@@ -137,8 +200,9 @@ export class Records {
     const isNewer = this.current(name).some(
       (one) => one.id === id && !before.some((old) => old.id === id),
     );
+    const isReturn = before.some((one) => this.#returned.get(one.volumeId)?.includes(archive));
     check(
-      before.length === 0 || isWhole || isNewer,
+      before.length === 0 || isWhole || isNewer || isReturn,
       () => `the backup of ${name} has '${archive}' instead of ${before.map(textOf).join(' or ')}`,
     );
   }
@@ -161,6 +225,16 @@ export class Records {
         history.mayBeGone || this.#removed.has(volumeId) || this.removing.includes(volumeId),
         () => `the last copy of ${name} with ${textOf(history)} was deleted or overwritten`,
       );
+    }
+    for (const last of this.#lastStandbys.filter((one) => !isLeft(one, copies))) {
+      const { name, volumeId, id, isHitUnnoticed } = last.history;
+      check(
+        isHitUnnoticed?.() === true ||
+          this.#removed.has(volumeId) ||
+          this.removing.includes(volumeId),
+        () => `the standby copy of ${name} with ${id}:${last.count} was deleted or overwritten`,
+      );
+      this.#lastStandbys = this.#lastStandbys.filter((one) => one !== last);
     }
     for (const writer of this.#writers.keys())
       if (!writer.isRunning() || this.#removed.has(writer.volumeId)) this.#writers.delete(writer);
@@ -193,6 +267,22 @@ export class Records {
     this.#trace(`${what} starts on '${found}'`);
     const current = this.current(name);
     const history = this.histories[Number.parseInt(found, 10)];
+    const allowed = [...this.#returns].filter(
+      (one) => one.volumeId === volumeId && one.data === found,
+    );
+    const isLast = history?.isCurrent === true && found === textOf(history);
+    if (allowed.some(({ isElsewhere }) => isElsewhere || !isLast)) {
+      for (const one of allowed) this.#returns.delete(one);
+      this.#failingOver.delete(volumeId);
+      for (const other of current) other.isCurrent = false;
+      if (history === undefined) return this.#begin(name, volumeId);
+      // Its records are part of the new history.
+      history.mayBeGone ||= found === textOf(history);
+      this.#lastStandbys = this.#lastStandbys.filter(
+        (one) => one.history !== history || one.count > countIn(found, history),
+      );
+      return Object.assign(this.#begin(name, volumeId), { parent: history });
+    }
     if (history === undefined) {
       check(
         current.length === 0 ||
@@ -208,7 +298,8 @@ export class Records {
     if (found === textOf(history)) return history;
     // After a restore of the cluster, nothing is left that knows of the records on a destroyed disk.
     check(
-      this.#wasClusterRestored && history.mayBeGone,
+      this.#wasClusterRestored &&
+        this.histories.some((one) => one.mayBeGone && (one === history || one.parent === history)),
       () => `${what} starts on an old copy of ${name}: '${found}' instead of ${textOf(history)}`,
     );
     history.isCurrent = false;

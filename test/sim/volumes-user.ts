@@ -1,6 +1,7 @@
 /**
  * The user of the world `volumes`, who runs one command at a time. The services are `db` with a created volume and
- * start-first updates, `kv` with a volume per slot, `cache` with `--on-volume-loss empty`, and the stack `shop`.
+ * start-first updates, `kv` with a volume per slot, `cache` with `--on-volume-loss empty`, and the stack `shop`. If
+ * volumes have sizes, there is also `pg` with two volumes and `--on-volume-loss standby`.
  */
 import type { Random } from '#lib';
 import { decodeBackup } from '#manager';
@@ -15,6 +16,8 @@ import type { Machine, VolumesCluster } from './volumes-cluster.ts';
 import { longMs } from './volumes-faults.ts';
 import type { VolumeFaults } from './volumes-faults.ts';
 import { textOf } from './volumes-records.ts';
+import { SizedUser } from './volumes-sized-user.ts';
+import { pairNames } from './volumes-states.ts';
 
 const { ControlService } = wire;
 const slotCount = 2;
@@ -25,11 +28,23 @@ const flagsByService: Readonly<Record<string, string>> = {
   db: `${mount('db')} --update-order start-first`,
   kv: `${mount('kv-{{.Task.Slot}}')} --replicas ${slotCount}`,
   cache: `${mount('cache')} --on-volume-loss empty --env ACCEPTS_LOSS=1`,
+  pg: `${mount('pg')} --env WAL=wal --mount type=cluster,source=wal,target=/wal --on-volume-loss standby`,
 };
-const services = Object.keys(flagsByService);
-export const volumeNames: readonly string[] = ['db', 'kv-1', 'kv-2', 'cache', 'shop_data'];
+const withStandby = '--size 256M --standby-every 10s';
+const storageChoices = [
+  '',
+  '--size 256M --filesystem ext4',
+  '--size 256M',
+  withStandby,
+  withStandby,
+];
+const serviceByVolume: Readonly<Record<string, string>> = { shop_data: 'shop_db', wal: 'pg' };
+const serviceOf = (name: string): string => serviceByVolume[name] ?? name.replace(/-\d$/, '');
 
 export class VolumeUser {
+  readonly volumeNames: readonly string[];
+  readonly sized: SizedUser;
+  readonly #services: readonly string[];
   readonly #cluster: VolumesCluster;
   readonly #faults: VolumeFaults;
   readonly #random: Random;
@@ -42,10 +57,17 @@ export class VolumeUser {
     this.#faults = faults;
     this.#random = random;
     this.#tsctl = new SimTsctl(cluster.clock, () => cluster.leader(), cluster.trace);
+    const { isSized } = cluster;
+    const names = ['db', 'kv-1', 'kv-2', 'cache', 'shop_data', ...(isSized ? pairNames : [])];
+    this.volumeNames = names;
+    this.#services = ['db', 'kv', 'cache', ...(isSized ? ['pg'] : [])];
+    const restore = (name: string): Promise<void> => this.#restore(name);
+    this.sized = new SizedUser(cluster, faults, random, { tsctl: this.#tsctl, names, restore });
   }
 
   /** One function for each kind of operation. */
   kinds(): readonly (() => Promise<unknown>)[] {
+    const [services, { volumeNames }] = [this.#services, this];
     return [
       () => this.#run(`volume move --detach ${this.#pick(volumeNames)} ${this.#machine().host.id}`),
       () => this.#moveBack(this.#pick(volumeNames)),
@@ -79,7 +101,7 @@ export class VolumeUser {
   /** Brings all nodes and services into use; false if a command failed. */
   async runEverything(): Promise<boolean> {
     const outcomes = [...(await this.#removeLostNodes()), await this.#uncordon()];
-    for (const service of services) outcomes.push(await this.#ensure(service));
+    for (const service of this.#services) outcomes.push(await this.#ensure(service));
     outcomes.push(await this.#deploy('good'));
     return outcomes.every((outcome) => outcome === 'done');
   }
@@ -121,7 +143,9 @@ export class VolumeUser {
   }
 
   #moving(): string | undefined {
-    return this.#cluster.view((tx) => volumeNames.find((name) => tx.byName('volume', name)?.move));
+    return this.#cluster.view((tx) =>
+      this.volumeNames.find((name) => tx.byName('volume', name)?.move),
+    );
   }
 
   #specOf(service: string): wire.ServiceSpec | undefined {
@@ -132,7 +156,7 @@ export class VolumeUser {
   async #ensure(service: string): Promise<Outcome> {
     const spec = this.#specOf(service);
     if (spec === undefined) {
-      if (service === 'db') await this.#run('volume create db');
+      await this.#createVolumes(service);
       return await this.#run(
         `service create --name ${service} ${common} ${flagsByService[service]} web:1`,
       );
@@ -143,6 +167,15 @@ export class VolumeUser {
     return await this.#run(
       `service update --detach --replicas ${service === 'kv' ? slotCount : 1}${freed} ${service}`,
     );
+  }
+
+  async #createVolumes(service: string): Promise<void> {
+    const create = (name: string, flags: string): Promise<Outcome> =>
+      this.#run(`volume create ${flags} ${name}`.replace('  ', ' '));
+    if (service === 'pg') for (const name of pairNames) await create(name, withStandby);
+    else if (this.#cluster.isSized && service !== 'kv')
+      await create(service, this.#pick(storageChoices));
+    else if (service === 'db') await create('db', '');
   }
 
   #scale(service: string, replicas: number): Promise<Outcome> {
@@ -198,13 +231,12 @@ export class VolumeUser {
     const { records, machines } = this.#cluster;
     const { id } = machine.host;
     if ((await this.#run(`node drain --wait --timeout 20s ${id}`)) !== 'done') return;
-    const elsewhere = machines
-      .filter((other) => other !== machine)
-      .flatMap(({ disk, mountPoint }) => [...disk.copies(), ...mountPoint.copies()]);
-    for (const name of volumeNames) {
+    const elsewhere = this.#cluster.copiesOn(machines.filter((other) => other !== machine));
+    for (const name of this.volumeNames) {
       const [history, ...others] = records.current(name);
       // The user cannot tell whether `cache` has been given up until its next task starts.
       if (history === undefined || others.length > 0 || name === 'cache') continue;
+      if (records.isFailingOver(history.volumeId)) continue;
       const isHere = folderOf(machine).read(history.volumeId) === textOf(history);
       check(
         !isHere || history.wasHit || elsewhere.includes(textOf(history)),
@@ -229,7 +261,7 @@ export class VolumeUser {
   }
 
   #deploy(kind: 'good' | 'broken' | 'without db'): Promise<Outcome> {
-    const spec = stackOf(++this.#version, kind);
+    const spec = stackOf(++this.#version, kind, this.#cluster.isSized);
     const request = { spec, isPruning: true, isImageUnresolved: true };
     return this.#tsctl.call(`tsctl stack deploy --prune shop, ${kind}`, (connection) =>
       connection.call(ControlService.deployStack, request),
@@ -247,9 +279,7 @@ export class VolumeUser {
 
   /** The user asks for the volumes of services that no longer exist. Those of a service without replicas are not meant. */
   #prune(): Promise<void> {
-    const serviceOf = (name: string): string =>
-      name === 'shop_data' ? 'shop_db' : name.replace(/-\d$/, '');
-    const unused = volumeNames.filter((name) => this.#specOf(serviceOf(name)) === undefined);
+    const unused = this.volumeNames.filter((name) => this.#specOf(serviceOf(name)) === undefined);
     return this.#removing(unused, 'volume prune --all --force');
   }
 
@@ -276,7 +306,7 @@ export class VolumeUser {
   /** Mostly as the manual says, with the service stopped meanwhile. */
   async #restore(name: string): Promise<void> {
     const { records, clock } = this.#cluster;
-    const service = name === 'shop_data' ? 'shop_db' : name.replace(/-\d$/, '');
+    const service = serviceOf(name);
     const isStopping = this.#random.below(4) > 0;
     if (isStopping) {
       await this.#scale(service, 0);
@@ -285,6 +315,7 @@ export class VolumeUser {
     const volumeId = this.#idOf(name);
     if (volumeId === undefined) return;
     const archive = records.offer(name, volumeId);
+    this.#cluster.states.chosen(name);
     const nodeRef = this.#random.below(3) === 0 ? this.#machine().host.id : '';
     const header = wire.RestoreVolumeHeader.create({ ref: name, nodeRef });
     const uploadMs = this.#random.below(3_000);
@@ -300,6 +331,7 @@ export class VolumeUser {
       },
     );
     if (outcome === 'done') records.restored(archive);
+    this.#cluster.states.chosen(name);
     if (isStopping) await this.#scale(service, service === 'kv' ? slotCount : 1);
   }
 }
@@ -309,8 +341,12 @@ async function* streamOf(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Arra
 }
 
 /** In a broken version the database starts and writes, but the service that depends on it exits. */
-function stackOf(version: number, kind: 'good' | 'broken' | 'without db'): wire.StackSpec {
-  const serviceOf = (
+function stackOf(
+  version: number,
+  kind: 'good' | 'broken' | 'without db',
+  isSized: boolean,
+): wire.StackSpec {
+  const specOf = (
     name: string,
     env: readonly string[],
     mounts: readonly wire.Mount[],
@@ -330,7 +366,7 @@ function stackOf(version: number, kind: 'good' | 'broken' | 'without db'): wire.
       mode: { kind: 'replicated', replicated: wire.ReplicatedMode.create({ replicas: 1 }) },
       update: wire.UpdateConfig.create({ monitorMs: 500, order: wire.UpdateOrder.START_FIRST }),
     });
-  const web = serviceOf(
+  const web = specOf(
     'shop_web',
     kind === 'broken' ? ['SIM_EXIT_AFTER_MS=50', 'SIM_EXIT_CODE=1'] : [],
     [],
@@ -341,13 +377,14 @@ function stackOf(version: number, kind: 'good' | 'broken' | 'without db'): wire.
     source: 'shop_data',
     target: '/data',
   });
-  const db = serviceOf('shop_db', ['VOLUME=shop_data', 'SIM_STOP_AFTER_MS=300'], [data]);
+  const db = specOf('shop_db', ['VOLUME=shop_data', 'SIM_STOP_AFTER_MS=300'], [data]);
   const dependsOn = [
     wire.ServiceDependency.create({
       service: 'shop_db',
       condition: wire.DependencyCondition.STARTED,
     }),
   ];
-  const volumes = [wire.VolumeSpec.create({ name: 'shop_data' })];
+  const storage = isSized ? wire.VolumeStorage.create({ sizeBytes: 2 ** 28 }) : undefined;
+  const volumes = [wire.VolumeSpec.create({ name: 'shop_data', storage })];
   return wire.StackSpec.create({ name: 'shop', services: [db, { ...web, dependsOn }], volumes });
 }

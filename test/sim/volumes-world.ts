@@ -2,6 +2,8 @@
  * Simulates a small cluster whose tasks write to volumes: real managers, agents and `tsctl`, on simulated disks. A user
  * works with it while faults happen, and `volumes-records.ts` checks after every event that no data is lost. Then all faults
  * end, and every volume whose data still exists has to be in use again.
+ *
+ * With an odd seed all volumes are folders. With an even one some have sizes, and `volumes-states.ts` adds its rules.
  */
 import { messageOf, seededRandom } from '#lib';
 import type { Ms, Random } from '#lib';
@@ -10,9 +12,10 @@ import { SimFailure } from './sim-failure.ts';
 import type { PlanContext, WorldResult } from './sim-failure.ts';
 import { Trace } from './sim-trace.ts';
 import { VolumesCluster } from './volumes-cluster.ts';
-import { VolumeFaults } from './volumes-faults.ts';
+import { VolumeFaults, longMs } from './volumes-faults.ts';
 import { textOf } from './volumes-records.ts';
-import { VolumeUser, volumeNames } from './volumes-user.ts';
+import { unsettled } from './volumes-settled.ts';
+import { VolumeUser } from './volumes-user.ts';
 
 const stepCount = 30;
 const convergeMs: Ms = 300_000;
@@ -39,13 +42,13 @@ class VolumesWorld {
     const random = seededRandom(seed);
     const trace = (text: string): void => this.#trace.add(this.#clock.monotonic(), text);
     this.#random = random.fork('steps');
-    this.#cluster = new VolumesCluster(this.#clock, random.fork('cluster'), trace);
+    this.#cluster = new VolumesCluster(this.#clock, random.fork('cluster'), trace, seed % 2 === 0);
     this.#faults = new VolumeFaults(this.#cluster, random.fork('faults'));
     this.#user = new VolumeUser(this.#cluster, this.#faults, random.fork('user'));
     this.#clock.onEvent(() => {
-      const { failure, records } = this.#cluster;
+      const { failure } = this.#cluster;
       if (failure !== undefined) throw new SimFailure('assertion', messageOf(failure), failure);
-      records.afterEvent();
+      this.#cluster.afterEvent();
     });
   }
 
@@ -84,6 +87,9 @@ class VolumesWorld {
       waitLong,
     ];
     const steps = kinds.flatMap((kind) => Array.from({ length: random.below(3) }, () => kind));
+    if (this.#cluster.isSized)
+      for (const kind of this.#user.sized.kinds())
+        steps.push(...Array.from({ length: random.below(6) }, () => kind));
     for (let count = 0; count < stepCount; count++) {
       for (let tries = 0; tries < 10 && this.#cluster.leader() === undefined; tries++)
         await this.#clock.advance(1_000);
@@ -101,15 +107,27 @@ class VolumesWorld {
     };
     while (!this.#cluster.areReady()) await wait(() => 'not all nodes are ready');
     while (!(await this.#user.runEverything())) await wait(() => 'commands fail without a fault');
-    const unused = (): readonly string[] => volumeNames.filter((name) => this.#isMissing(name));
+    const unused = (): readonly string[] =>
+      this.#user.volumeNames.filter((name) => this.#isMissing(name));
     // A copy that was closed for a move may be older than one on a disk that no longer exists.
-    if (this.#cluster.hasDestroyedDisks) {
+    if (this.#cluster.isSized && this.#cluster.hasLostNodes) {
+      // Time for failovers, and for a service that accepts an empty volume.
+      const givesUpAtMs = clock.monotonic() + longMs;
+      while (unused().length > 0 && clock.monotonic() < givesUpAtMs) await clock.advance(1_000);
+      const waiting = unused();
+      for (const name of waiting) await this.#user.sized.recover(name);
+      // The deployment has failed meanwhile.
+      if (waiting.includes('shop_data')) await this.#user.runEverything();
+    } else if (this.#cluster.hasDestroyedDisks) {
       while (unused().length > 0 && clock.monotonic() < endMs - convergeMs / 2)
         await clock.advance(1_000);
       for (const name of unused()) if (this.#isSearched(name)) await this.#user.adopt(name);
     }
     while (unused().length > 0)
       await wait(() => `no task continues with the data of ${unused().join(', ')}`);
+    const left = (): string | undefined =>
+      this.#cluster.isSized ? unsettled(this.#cluster) : undefined;
+    while (left() !== undefined) await wait(() => `volume ${left()}`);
   }
 
   #isSearched(name: string): boolean {
@@ -124,6 +142,7 @@ class VolumesWorld {
     if (writing.length > 0) return !writing.every((history) => current.includes(history));
     const volumeId = this.#cluster.view((tx) => tx.byName('volume', name)?.id) ?? '';
     if (records.isRemoved(volumeId)) return false;
+    if (this.#cluster.isSized) return true;
     const copies = machines.flatMap(({ disk }) => disk.copies());
     const areWhole = current.every(
       (history) => !history.wasHit && copies.includes(textOf(history)),
@@ -139,10 +158,10 @@ class VolumesWorld {
       `${spec?.name}: ${JSON.stringify({ ...volume, meta: undefined })}`,
       ...machines.flatMap(({ host, disk, mountPoint }) =>
         [disk, mountPoint]
-          .filter((folder) => folder.state(id) !== undefined)
+          .filter((folder) => folder.state(id) !== undefined || folder.sized.standbys.has(id))
           .map(
             (folder) =>
-              `  ${host.id}${folder === disk ? '' : ', under the disk'}: '${folder.read(id)}' ${JSON.stringify(folder.state(id))}`,
+              `  ${host.id}${folder === disk ? '' : ', under the disk'}: '${folder.read(id)}' ${JSON.stringify([folder.state(id), folder.snapshots(id), folder.sized.standbys.get(id)])}`,
           ),
       ),
     ]);

@@ -83,6 +83,18 @@ export class SimulatedVolumes implements ClusterVolumes {
     );
   }
 
+  /** Every copy on the host with its volume's id, also those that were set aside. */
+  protected *held(): Generator<readonly [string, Held]> {
+    yield* this.#held;
+    for (const [id, all] of this.#aside) for (const held of all) yield [id, held];
+  }
+
+  /** Other files take or free space. */
+  resize(diskBytes: number): void {
+    this.diskBytes = diskBytes;
+    this.#onChange?.();
+  }
+
   /** Takes the volume's data away, like a disk that is not mounted. Returns a function that puts it back. */
   hide(volumeId: string): () => void {
     const held = this.#held.get(volumeId);
