@@ -23,7 +23,7 @@ import { expireCopies } from './volume-changes.ts';
 import { canTakeSnapshot, groupsOf } from './volume-groups.ts';
 import { VolumeJobs } from './volume-jobs.ts';
 import type { VolumeJob } from './volume-jobs.ts';
-import { imagesOf, usersOf } from './volume-users.ts';
+import { imagesOf, usersOf, withPresentPlacement } from './volume-users.ts';
 
 /** A failed update is repeated after the period, or after this if that is shorter. */
 const retryMs: Ms = 10_000;
@@ -78,7 +78,9 @@ export class StandbyLoop implements LeaderLoop {
     return [
       ...ended.map((volume) => this.#write([volume], (one) => ({ ...one, standby: undefined }))),
       ...groupsOf(image, wanted).flatMap((group) => {
-        const users = group.flatMap((volume) => usersOf(image, volume));
+        const users = group
+          .flatMap((volume) => usersOf(image, volume))
+          .map((task) => withPresentPlacement(image, task));
         const tasks = users.length > 0 ? users : group.map((one) => nextUserOf(image, one));
         const facts = { nowMs: this.#options.clock.now(), nodes, tasks, pendingBytes };
         return this.#planGroup(image, group, facts);

@@ -1,6 +1,8 @@
 /** A leader loop that runs jobs for volumes in the background. */
 import { hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
+import { clusterMountsOf } from '#proto';
+import type { Service } from '#proto';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { isRelevantNodeChange } from '../loops/node-table.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
@@ -19,6 +21,10 @@ export interface VolumeJob {
 const jobsMax = 32;
 const pauseAfterErrorMs: Ms = 5_000;
 
+/** Its spec says which nodes may have the standby copies of its volumes. */
+const isRelevantServiceChange = (old: Service | undefined, service: Service): boolean =>
+  old?.specVersion !== service.specVersion && clusterMountsOf(service.spec?.task).length > 0;
+
 export class VolumeJobs implements LeaderLoop {
   readonly #options: LoopDependencies;
   readonly #name: string;
@@ -29,7 +35,7 @@ export class VolumeJobs implements LeaderLoop {
   #isStopped = false;
   #watch: Subscription | undefined;
 
-  /** `plan` is called after every change of a volume or a node, and when a job is due or has ended. */
+  /** `plan` is called after every change of a volume, a node or a service with volumes, and when a job is due or has ended. */
   constructor(
     options: LoopDependencies,
     name: string,
@@ -50,6 +56,7 @@ export class VolumeJobs implements LeaderLoop {
   start(): void {
     const isRelevant = (event: StoreEvent): boolean =>
       event.table === 'volume' ||
+      (event.table === 'service' && isRelevantServiceChange(event.old, event.object)) ||
       (event.table === 'node' &&
         (event.kind !== 'update' || isRelevantNodeChange(event.old, event.object)));
     this.#watch = this.#options.store.watch(

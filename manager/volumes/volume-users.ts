@@ -19,6 +19,13 @@ export function usersOf(tx: ReadTransaction, { id, nodeId, spec }: Volume): read
   );
 }
 
+/** With the placement of its successor: that of a service can change under a running task. */
+export function withPresentPlacement(tx: ReadTransaction, task: Task): Task {
+  const next = tx.get('service', task.serviceId)?.spec?.task;
+  if (next === undefined || task.spec === undefined) return task;
+  return { ...task, spec: { ...task.spec, placement: next.placement } };
+}
+
 /** Whether the task's node has not opened its volumes yet, as far as the managers know. */
 export const isUnprepared = (task: Task): boolean => stateOf(task) < TaskState.READY;
 
