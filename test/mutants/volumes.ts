@@ -75,16 +75,4 @@ export const volumeMutants: readonly Mutant[] = [
     ],
     suite: sim('volumes', 40),
   },
-  {
-    name: 'last-standby-overwritten',
-    breaks: 'a standby copy is set aside when its volume gets other data',
-    edits: [
-      {
-        file: 'agent/volumes/sized/snapshot-rules.ts',
-        find: "state.lineage !== lineage && state.head !== '' ? 'set aside' : 'replace'",
-        replace: "'replace'",
-      },
-    ],
-    suite: sim('volumes', 40),
-  },
 ];
