@@ -43,6 +43,7 @@ import {
   StandbyLoop,
   VolumeBackups,
   VolumeMover,
+  backupRequests,
   relayAddress,
   observeVolumes,
   snapshotSchedule,
@@ -357,7 +358,8 @@ export class Manager {
       volumes: () => new VolumeMover({ ...dependencies, transfers }),
       volumeSnapshots: () => snapshotSchedule({ ...dependencies, transfers }),
       volumeStandbys: () => new StandbyLoop({ ...dependencies, transfers }),
-      volumeBackups: () => new VolumeBackups({ ...dependencies, transfers }),
+      volumeBackups: () =>
+        new VolumeBackups({ ...dependencies, transfers, requests: backupRequests(work, clock) }),
     };
   }
 

@@ -46,7 +46,7 @@ Maintainer: The Tessera authors
 Section: admin
 Priority: optional
 Depends: ${depends.join(', ')}
-Recommends: ca-certificates
+Recommends: ca-certificates, restic (>= 0.14)
 Suggests: crun, wireguard-tools, wireguard-go
 Tessera-Store-Version: ${storeVersion}
 Description: container orchestrator for three to a few hundred hosts

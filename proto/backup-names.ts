@@ -1,5 +1,6 @@
 /** The names of volume backups: VOLUME-TIME-OWNER.tar for a scheduled one, and VOLUME-TIME.tar for any other. */
 import type { Ms } from '#lib';
+import type { VolumeBackupPolicy } from './gen/tessera.ts';
 import { compactTime } from './snapshots.ts';
 
 export interface BackupName {
@@ -31,3 +32,7 @@ export function parseBackupName(name: string): BackupName | undefined {
     return undefined;
   }
 }
+
+/** The names of the secrets that a schedule needs, in lower case. */
+export const backupSecrets = (policy: VolumeBackupPolicy | undefined): readonly string[] =>
+  [policy?.secret, policy?.passwordSecret].flatMap((name) => name?.toLowerCase() || []);

@@ -105,7 +105,7 @@ export {
 } from './replicas.ts';
 export { coarseUsage, fineUsage, noSample } from './usage-steps.ts';
 export type { UsageResolution } from './usage-steps.ts';
-export { backupName, backupOwner, parseBackupName } from './backup-names.ts';
+export { backupName, backupOwner, backupSecrets, parseBackupName } from './backup-names.ts';
 export { isNodeAway, isNodeNotReady, nodeDisconnected, nodeNotReady } from './node-errors.ts';
 export {
   indexLabels,

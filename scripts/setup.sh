@@ -22,6 +22,7 @@ haproxy haproxy
 ping iputils-ping"
 to_test="
 crun crun
+restic restic
 patchelf patchelf
 etcd etcd-server
 etcdctl etcd-client

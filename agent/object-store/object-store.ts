@@ -1,6 +1,7 @@
 /** Port for an object in an S3-compatible store. Real: `s3-store-io.ts`. */
 import { parseBackupName } from '#proto';
 import type { ObjectStore } from '#proto';
+import type { Repository } from '../restic/repository.ts';
 
 export interface ListedFile {
   /** Without its folder. */
@@ -15,6 +16,8 @@ export interface StoredObject {
   read(signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** With the key as a folder: its objects whose names begin with `prefix`. */
   list(prefix: string, signal: AbortSignal): Promise<readonly ListedFile[]>;
+  /** With the key as a folder: the restic repository in it. */
+  openRepository(signal: AbortSignal): Disposable & { readonly repository: Repository };
   /** Deletes older backups of the same volume: see `outdated`. */
   prune(keep: number, signal: AbortSignal, replacedAtMs?: number): Promise<void>;
 }

@@ -5,6 +5,8 @@ import type { Transform } from 'node:stream';
 import { ClusterError, hasCode, messageOf } from '#lib';
 import type { Logger, Ms } from '#lib';
 import type { ObjectStore } from '#proto';
+import { fileBytesMax, listingOf, noBytes, pathOf } from '../restic/repository.ts';
+import type { Repository, RepositoryCall } from '../restic/repository.ts';
 import type { ListedFile, OpenObject, StoredObject } from './object-store.ts';
 import { outdated, partSizeOf, prefixOf } from './object-store.ts';
 import { S3Client, S3Error, elementsOf } from './s3-client-io.ts';
@@ -84,6 +86,20 @@ class S3Object implements StoredObject {
     }
   }
 
+  openRepository(signal: AbortSignal): Disposable & { readonly repository: Repository } {
+    const client = new S3Client(this.#store, this.#options);
+    const repository: Repository = async (call, body = noBytes) => {
+      const key = `${this.#store.key}${pathOf(call)}`;
+      if (call.verb === 'list') return listingOf(await listed(client, `${key}/`, signal));
+      if (call.verb === 'read') return readPart(client, key, call.range, signal);
+      const method = ({ size: 'HEAD', write: 'PUT', remove: 'DELETE' } as const)[call.verb];
+      const { headers } = await client.ask({ method, key, body }, signal);
+      if (method !== 'DELETE' && headers.etag === undefined) throw client.notStore();
+      return method === 'HEAD' ? Buffer.from(headers['content-length'] ?? '0') : noBytes;
+    };
+    return { repository, [Symbol.dispose]: () => client.close() };
+  }
+
   async prune(keep: number, signal: AbortSignal, replacedAtMs = 0): Promise<void> {
     const { key } = this.#store;
     const prefix = prefixOf(key);
@@ -147,6 +163,27 @@ async function listed(
     [next] = elementsOf(text, 'NextContinuationToken');
   }
   return objects;
+}
+
+async function readPart(
+  client: S3Client,
+  key: string,
+  range: RepositoryCall['range'],
+  outer: AbortSignal,
+): Promise<Uint8Array> {
+  const headers = range
+    ? { range: `bytes=${range.offset}-${range.offset + range.length - 1}` }
+    : {};
+  const budget = client.waitBudget(outer, range?.length);
+  budget.begin();
+  try {
+    return await client.retry(budget.signal, async () => {
+      const response = await client.open({ method: 'GET', key, headers }, budget.signal);
+      return response.bytes(fileBytesMax);
+    });
+  } finally {
+    budget.end();
+  }
 }
 
 /** The keys in a response with `encoding-type=url`. */

@@ -39,6 +39,7 @@ import {
   storeBackup,
   uploadVolume,
 } from './volumes.ts';
+import { runBackupCommand, runRestic, serveFolder } from './backups.ts';
 import { changeSizedVolume } from './sized-volumes.ts';
 
 /** Maximum concurrent requests; more are rejected with LIMIT_EXCEEDED. */
@@ -129,7 +130,7 @@ export class RequestHandler {
       stream = managerClient.openWork(controller.signal);
       await stream.send({ body: { kind: 'id', id: request.id } });
       // Some handlers read the stream themselves; for the others, it is only read to detect that the manager closed it.
-      if (!readsStream.has(kind)) void this.#watch(request.id, stream);
+      if (!readsStream(request)) void this.#watch(request.id, stream);
       const done = await this.#answer(request, stream, signal, isRefused);
       if (done.errorCode !== '') outcome = 'refused';
       await stream.send({ body: { kind: 'done', done } });
@@ -192,12 +193,18 @@ export class RequestHandler {
   }
 }
 
-const readsStream: ReadonlySet<string> = new Set([
+const streamReaders: ReadonlySet<string> = new Set([
   'loadImage',
   'upgrade',
   'receiveVolume',
   'storeBackup',
+  'serveRepository',
 ]);
+
+const readsStream = ({ kind }: WorkRequest): boolean =>
+  kind?.kind === 'restic'
+    ? kind.restic.repository?.isRemote === true
+    : streamReaders.has(kind?.kind ?? '');
 
 const changesImages: ReadonlySet<string | undefined> = new Set([
   'loadImage',
@@ -262,6 +269,12 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return listBackups(kind.listBackups, context);
     case 'readBackup':
       return readBackup(kind.readBackup, context);
+    case 'restic':
+      return runRestic(kind.restic, context);
+    case 'serveRepository':
+      return serveFolder(kind.serveRepository, context);
+    case 'backupCommand':
+      return runBackupCommand(kind.backupCommand, context);
     case 'uploadVolume':
       return uploadVolume(kind.uploadVolume, context);
     case undefined:

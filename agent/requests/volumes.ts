@@ -58,7 +58,10 @@ function incoming({ streamId, store }: WorkReceiveVolume, context: RequestContex
   throw new ClusterError('UNIMPLEMENTED', 'this node does not serve streams');
 }
 
-function objectOf(store: ObjectStore | undefined, { openObject }: RequestContext): StoredObject {
+export function objectOf(
+  store: ObjectStore | undefined,
+  { openObject }: RequestContext,
+): StoredObject {
   if (openObject !== undefined && store !== undefined) return openObject(store);
   throw new ClusterError('UNIMPLEMENTED', 'this node has no access to object stores');
 }
@@ -83,7 +86,7 @@ export function storeBackup(request: WorkStoreBackup, context: RequestContext): 
 }
 
 /** As many as a schedule can keep, and they fit into one message. */
-const listedMax = 10_000;
+export const listedMax = 10_000;
 
 export async function listBackups(
   { volumeName, directory, store }: WorkListBackups,

@@ -4,6 +4,8 @@ import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger, Ms } from '#lib';
 import type { TaskVolume, VolumeDisk, VolumeReport, WorkRemoveVolume } from '#proto';
 import { pathExists } from '../host/mounts-io.ts';
+import { hostRestic } from '../restic/restic-io.ts';
+import type { Restic } from '../restic/restic.ts';
 import { listBackups, readBackup, storeBackup } from './backup-folder-io.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
 import { KeyedQueue } from './keyed-queue.ts';
@@ -56,6 +58,7 @@ class VolumeFolders implements ClusterVolumes {
   readonly prepare: ClusterVolumes['prepare'];
   readonly receive: ClusterVolumes['receive'];
   readonly sized: SizedVolumeDisks;
+  readonly restic: Restic;
   readonly #watcher: DiskWatcher;
   readonly #directory: string;
   readonly #log: Logger;
@@ -82,6 +85,7 @@ class VolumeFolders implements ClusterVolumes {
     void this.#watcher.start();
     this.sized = new SizedVolumeDisks(locks, settleMs);
     const copier = new VolumeCopier(locks, this.sized, settleMs);
+    this.restic = hostRestic(`${directory}.restic`, copier);
     this.send = copier.send.bind(copier);
     this.prepare = copier.prepare.bind(copier);
     this.receive = copier.receive.bind(copier);

@@ -8,11 +8,14 @@ import type {
   WorkStoreBackup,
 } from '#proto';
 import type { ListedFile } from '../object-store/object-store.ts';
+import type { Restic } from '../restic/restic.ts';
 import type { SizedVolumes } from './sized/sized-volumes.ts';
 
 /** Calls for one volume do not overlap: UNAVAILABLE while another is in progress. RUNTIME_ERROR for host errors. */
 export interface ClusterVolumes {
   readonly sized: SizedVolumes;
+  /** Omitted on a simulated host. */
+  readonly restic?: Restic;
   /** The copies on this host. */
   report(): Promise<VolumeReport>;
   /** `listener` is called when the report may have changed. Replaces the previous one. */

@@ -12,6 +12,7 @@ export const archiveScript = action('archive');
 export const sendTarScript = action('send-tar');
 export const receiveTarScript = action('receive-tar');
 export const extractScript = action('extract');
+export const resticScript = action('restic');
 export const backupScript = action('backup');
 
 /** Writes everything on the folder's file system to its disk. */

@@ -9,9 +9,9 @@ import { toolEnvironment } from '../host/command-io.ts';
 
 const errorLinesMax = 3;
 const lineLengthMax = 8_192;
-/** How tar, rsync and coreutils report a full disk. */
+/** How tar, rsync, restic and coreutils report a full disk. */
 const fullDisk =
-  /(?:No space left on device|Disk quota exceeded)(?: \(\d+\))?$|: Wrote only \d+ of \d+ bytes$/;
+  /(?:No space left on device|Disk quota exceeded)(?: \(\d+\))?$|: Wrote only \d+ of \d+ bytes$/i;
 
 export interface ScriptOptions {
   /** These exit codes count as success, if every line of the error output is harmless. */

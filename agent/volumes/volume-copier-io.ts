@@ -26,6 +26,7 @@ import { createDataDisk, growDisk, readDisk, removeDisk, renameDisk } from './si
 import type { SizedVolumeDisks } from './sized/sized-volumes-io.ts';
 import { snapshotsMark } from './sized/snapshot-stream-io.ts';
 import { filesOf, replaceFiles, stillFiles } from './volume-files-io.ts';
+import type { StillFiles } from './volume-files-io.ts';
 import { readState, requireData } from './volume-folder-io.ts';
 import { received, receiving, requireCurrent } from './volume-state.ts';
 import type { VolumeLocks, VolumeState } from './volume-state.ts';
@@ -67,21 +68,47 @@ export class VolumeCopier {
   ): AsyncGenerator<Uint8Array> {
     const { volumeId, mode, base } = request;
     if (base.startsWith(snapshotsMark)) return yield* this.#sized.send(request, signal);
-    using lock = new DisposableStack();
-    const { path } = lock.use(this.#folders.read(volumeId));
+    if (mode === VolumeSendMode.ARCHIVE) {
+      await using files = await this.stillFiles(request, pids, signal);
+      return yield* outputOf('archiving the volume', archiveScript, [files.folder], signal);
+    }
+    using lock = this.#folders.read(volumeId);
+    const { path } = lock;
     await requireData(path);
     requireCurrent(await readState(path), request.sinceEpoch);
-    if (mode === VolumeSendMode.ARCHIVE) {
-      await using files = await stillFiles(path, pids, this.#settleMs, signal);
-      // A long backup must not hold up a restore or a move.
-      if (files.isSnapshot) lock.dispose();
-      yield* outputOf('archiving the volume', archiveScript, [files.folder], signal);
-    } else if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
+    if (replies !== undefined && base.startsWith(rsyncMark) && (await hasRsync()))
       yield* this.#sendPass(request, await filesOf(path), replies, signal);
     else {
       this.#outgoing.delete(volumeId);
       yield* tarCopy(await filesOf(path), mode === VolumeSendMode.FINAL, signal);
     }
+  }
+
+  /** The files for a backup, with the lock that they need. */
+  async stillFiles(
+    { volumeId, sinceEpoch }: WorkSendVolume,
+    pids: readonly number[],
+    signal: AbortSignal,
+  ): Promise<StillFiles> {
+    await using held = new AsyncDisposableStack();
+    const lock = held.use(new DisposableStack());
+    const { path } = lock.use(this.#folders.read(volumeId));
+    await requireData(path);
+    requireCurrent(await readState(path), sinceEpoch);
+    const files = held.use(await stillFiles(path, pids, this.#settleMs, signal));
+    // A long backup must not hold up a restore or a move.
+    if (files.isSnapshot) lock.dispose();
+    const moved = held.move();
+    return { ...files, [Symbol.asyncDispose]: () => moved.disposeAsync() };
+  }
+
+  /** Replaces the files with those of a backup, which `fill` writes into an empty folder. Call `prepare` first. */
+  restore(request: WorkReceiveVolume, fill: (folder: string) => Promise<void>): Promise<void> {
+    const { volumeId, epoch } = request;
+    return this.#write(volumeId, async (path) => {
+      await replaceFiles(path, request, fill);
+      await this.#folders.change(path, (state) => received(receiving(state, epoch), '', true));
+    });
   }
 
   async *#sendPass(
@@ -126,14 +153,11 @@ export class VolumeCopier {
   ): Promise<void> {
     const { volumeId, epoch, mode } = request;
     if (isOfSnapshots(request)) return this.#sized.receive(request, chunks, signal);
+    if (mode === VolumeSendMode.ARCHIVE)
+      return this.restore(request, (folder) =>
+        feedTo('restoring the volume', extractScript, [folder], chunks, signal),
+      );
     return this.#write(volumeId, async (path) => {
-      if (mode === VolumeSendMode.ARCHIVE) {
-        await replaceFiles(path, request, (folder) =>
-          feedTo('restoring the volume', extractScript, [folder], chunks, signal),
-        );
-        await this.#folders.change(path, (state) => received(receiving(state, epoch), '', true));
-        return;
-      }
       const prepared = (state: VolumeState | undefined): VolumeState => {
         if (state?.phase === 'receiving' && state.epoch === epoch) return state;
         throw new ClusterError('FAILED_PRECONDITION', 'the volume is not prepared for a copy');

@@ -24,13 +24,12 @@ archive() {
     --xattrs --xattrs-include='*' --acls --sparse --numeric-owner --warning=no-file-ignored .
 }
 
-case $action in
-# Runs the other arguments as a command that sees the files at /data, the host's programs read-only, and nothing else,
-# whatever paths the other node names. The new root covers /sys, which every host has and which holds no volumes.
-confined-ro | confined-rw)
+# Makes a root with the files at /data, the host's programs read-only, and nothing else. It covers /sys, which every host
+# has and which holds no volumes. Arguments: ro or rw, folder.
+confine() {
   mount -n -t tmpfs root /sys
-  mkdir /sys/{data,dev,proc}; : >/sys/dev/null
-  guard "${action#*-}" "$1" /sys/data
+  mkdir /sys/{data,dev,proc,cache,tmp}; : >/sys/dev/null
+  guard "$1" "$2" /sys/data
   links=()
   for path in /usr /bin /sbin /lib*; do
     if [ -L "$path" ]; then links+=("$path"); else mkdir "/sys$path"; mount -n --bind -o ro "$path" "/sys$path"; fi
@@ -38,8 +37,35 @@ confined-ro | confined-rw)
   [ ${#links[@]} = 0 ] || cp -P "${links[@]}" /sys
   mount -n -t proc -o ro,subset=pid proc /sys/proc
   mount -n -o remount,bind,ro /sys
+}
+
+case $action in
+# Runs the other arguments as a command that sees only that root, whatever paths the other node names.
+confined-ro | confined-rw)
+  confine "${action#*-}" "$1"
   shift
   exec chroot /sys "$@" 3<&0 4>&1
+  ;;
+# Runs restic in that root. Arguments: ro or rw, folder, folders for its cache and its temporary files, and restic's own.
+# The input has the repository's URL and its password, each followed by a zero byte.
+restic)
+  IFS= read -r -d '' RESTIC_REPOSITORY
+  IFS= read -r -d '' RESTIC_PASSWORD
+  confine "$1" "$2"
+  mount -n --bind "$3" /sys/cache
+  mount -n --bind "$4" /sys/tmp
+  shift 4
+  flags=(--cache-dir=/cache --cleanup-cache)
+  wrapper=()
+  case $1 in
+  # It fills a cache of its own, which would stay if it is killed.
+  check) flags=(--cache-dir=/tmp) ;;
+  restore) [[ $(chroot /sys restic help restore) != *--sparse* ]] || flags+=(--sparse) ;;
+  # It would take the lock of a user's restic on this host for stale, since it cannot see that process.
+  unlock) wrapper=(unshare --uts sh -c 'hostname tessera-unlock && exec "$@"' -) ;;
+  esac
+  export RESTIC_REPOSITORY RESTIC_PASSWORD TZ=UTC
+  exec "${wrapper[@]}" chroot /sys nice restic "$@" --quiet --option=rest.connections=3 "${flags[@]}"
   ;;
 # Prints what `Survey` reads. The other arguments are tests of `find`.
 list)

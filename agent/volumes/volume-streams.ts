@@ -2,6 +2,7 @@
 import { ClusterError } from '#lib';
 import { VolumeSendMode, WorkSendVolume } from '#proto';
 import type { NodeStream, VolumeData } from '#proto';
+import type { VolumeUsers } from '../restic/restic.ts';
 import type { StreamHandler } from '../streams/stream-server.ts';
 import { isFinal } from '../task/task-spec.ts';
 import type { TaskView } from '../task/task-record.ts';
@@ -43,13 +44,11 @@ export async function* volumeData(
   const { volumeId, mode } = request;
   const source = { volumes, currentTasks };
   if (mode === VolumeSendMode.FINAL) await closeVolume(request, source);
-  const pids = pidsUsing([volumeId], source);
+  const { pids, requireSame } = volumeUsers(volumeId, source);
   const isFromFiles =
     mode === VolumeSendMode.ARCHIVE && !(await volumes.sized.hasSnapshots(volumeId));
   const requireSameUsers = (): void => {
-    if (!isFromFiles || pidsUsing([volumeId], source).every((pid) => pids.includes(pid))) return;
-    const text = 'a task started during the backup, so it would not be consistent: try again';
-    throw new ClusterError('UNAVAILABLE', text);
+    if (isFromFiles) requireSame();
   };
   let isFirst = true;
   for await (const bytes of volumes.send(request, pids, signal, replies)) {
@@ -59,6 +58,16 @@ export async function* volumeData(
     for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
   }
   if (pids.length === 0) requireSameUsers();
+}
+
+export function volumeUsers(volumeId: string, source: VolumeSource): VolumeUsers {
+  const pids = pidsUsing([volumeId], source);
+  const requireSame = (): void => {
+    if (pidsUsing([volumeId], source).every((pid) => pids.includes(pid))) return;
+    const text = 'a task started during the backup, so it would not be consistent: try again';
+    throw new ClusterError('UNAVAILABLE', text);
+  };
+  return { pids, requireSame };
 }
 
 /** The processes of the running containers whose tasks mount one of the volumes. */

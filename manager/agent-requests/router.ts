@@ -24,6 +24,7 @@ export type AgentAnswer = Extract<
       | 'volumeChunk'
       | 'backupArchives'
       | 'snapshotIds'
+      | 'backupCommandResult'
       | 'foundBlobs'
       | 'nodeUsage'
       | 'recentUsage'
@@ -275,6 +276,7 @@ export class AgentRequestRouter {
       case 'volumeChunk':
       case 'backupArchives':
       case 'snapshotIds':
+      case 'backupCommandResult':
       case 'foundBlobs':
       case 'nodeUsage':
       case 'recentUsage':

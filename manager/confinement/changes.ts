@@ -11,7 +11,7 @@ import {
   dockerSocketText,
   dockerSocketsOf,
 } from '#proto';
-import type { FileReference, MessageCodec, Service, Stack, StackRevision } from '#proto';
+import type { FileReference, MessageCodec, Service, Stack, StackRevision, Volume } from '#proto';
 import { namespaceLabel } from '#spec/namespace';
 import type { FileKind } from '../objects/refs.ts';
 import { servicesWith } from '../secrets/file-users.ts';
@@ -20,6 +20,7 @@ import { isInProgress } from '../stacks/deployment-outcome.ts';
 import { stackRevisions } from '../stacks/stack-revisions.ts';
 import type { TableName, TableTypes } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
+import { usersOf } from '../volumes/volume-users.ts';
 import { onStacks, usesOf } from './fields.ts';
 import { containersOf } from './images.ts';
 import { nameNeed } from './names.ts';
@@ -297,10 +298,25 @@ export function requireNodeChoice(
     scope.require(stackOf(spec), `volume ${spec?.name}`, [{ ...need, field: 'node_ref' }]);
 }
 
+/** The command runs in the tasks that mount the volume, so it needs the rights to enter each of them. */
+function requireCommandRights(scope: Scope, volume: Volume, spec: VolumeSpec): void {
+  const action = `a backup command for volume ${spec.name}`;
+  const users = servicesMounting(scope, spec.name.toLowerCase());
+  requireChangeable(scope, users, action);
+  for (const { previousSpec } of users) requireUnlocked(scope, previousSpec, action);
+  // A task may be older than both specs of its service.
+  for (const { serviceName: name, labels, spec: task } of usersOf(scope.tx, volume))
+    requireUnlocked(scope, ServiceSpec.create({ name, labels, task }), action);
+  requireSafeRollback(scope, stackOf(spec));
+}
+
 function checkVolume(scope: Scope, { before, after }: Change<'volume'>): void {
   checkObject(scope, 'volume', VolumeSpec, before?.spec, after?.spec);
   if (after?.spec === undefined || after.isRemoving) return;
   const { spec, move, epoch } = after;
+  const { command = '' } = spec.backup ?? {};
+  if (command !== '' && command !== before?.spec?.backup?.command)
+    requireCommandRights(scope, after, spec);
   if (move !== undefined && before?.move === undefined) requireNodeChoice(scope, spec, move.nodeId);
   if (before !== undefined && before.epoch !== epoch) requireReplaceableData(scope, spec);
   if (before !== undefined) return;

@@ -22,7 +22,7 @@ import {
 import type { Change } from './changes.ts';
 import { onNode } from './fields.ts';
 import { containersOf, imageOf, stackOfImage } from './images.ts';
-import { storeNeed } from './references.ts';
+import { passwordNeed, storeNeed } from './references.ts';
 import { Scope, hostRefusal, stackOf } from './scope.ts';
 
 /** The checks for what a call does without writing to the store. Each throws PERMISSION_DENIED. */
@@ -37,6 +37,8 @@ export interface Confinement {
   requireRestore(volume: Volume, secret: string | undefined, nodeId: string): void;
   /** Reading archives from a path of a node that the caller has chosen. */
   requireNodeFiles(volume: Volume): void;
+  /** Opening a restic repository with the password in this secret. */
+  requirePassword(volume: Volume, secret: string): void;
   /** Storing an image under a name; '' = under the names in its archive. */
   requirePush(name: string): void;
   /** A pull gives a name back to the registry's image, for all stacks. */
@@ -167,6 +169,14 @@ export function confine(
       check((scope) => {
         const need = onNode('a path on a node', 'use a file of your own machine');
         scope.require(stackOf(spec), `volume ${spec?.name}`, [{ ...need, field: 'url' }]);
+      }),
+    requirePassword: ({ spec }, secret) =>
+      check((scope) => {
+        const need = passwordNeed(scope, stackOf(spec), secret);
+        if (need !== undefined)
+          scope.require(stackOf(spec), `volume ${spec?.name}`, [
+            { ...need, field: 'password_secret' },
+          ]);
       }),
     requirePush: (name) => check((scope) => requirePush(scope, name)),
     requirePull: () =>

@@ -191,7 +191,13 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
     `sizeBytes filesystem snapshotPeriodMs snapshotKeep skipsDeploymentSnapshots standbyPeriodMs
      resetFields`,
   ),
-  fields(proto.VolumeBackupPolicy, '', {}, 'periodMs keep nodeId directory url secret'),
+  fields(
+    proto.VolumeBackupPolicy,
+    '',
+    {},
+    `periodMs keep nodeId directory url secret format passwordSecret checkPeriodMs command
+    commandTimeoutMs`,
+  ),
 
   // allowFrom only opens the service itself to others.
   fields(proto.ServiceSpec, 'allowFrom startOrder volumeLoss', {}, 'name labels'),

@@ -153,10 +153,17 @@ export function storeNeed({ tx }: Scope, stack: string, secret: string): Need | 
     : onNode('an object store', `use a secret with the label ${sharingLabel}=${stack}`);
 }
 
+/** A password opens backups, so it needs what mounting the secret needs. */
+export const passwordNeed = (scope: Scope, stack: string, secret: string): Need | undefined =>
+  secret === ''
+    ? undefined
+    : ownerNeed(scope, stack, 'secret', secret, scope.tx.byName('secret', secret)?.spec);
+
 const backupNeed = (scope: Scope, stack: string, backup: VolumeBackupPolicy): Need | undefined =>
-  backup.url === ''
+  passwordNeed(scope, stack, backup.passwordSecret) ??
+  (backup.url === ''
     ? onNode('a backup to a directory of a node')
-    : storeNeed(scope, stack, backup.secret);
+    : storeNeed(scope, stack, backup.secret));
 
 function lastingNeed(scope: Scope, spec: Labelled, { access }: Use): Need | undefined {
   const { tx } = scope;

@@ -1,7 +1,7 @@
 /** The users of secrets and configs: shown by inspect, updated by a rotation, and checked before a removal. */
 import { ClusterError } from '#lib';
 import type { Config, FileReference, Secret, Service, ServiceSpec } from '#proto';
-import { FileUser, hiddenName } from '#proto';
+import { FileUser, backupSecrets, hiddenName } from '#proto';
 import { filesOfSpec } from '../store/file-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { FileKind } from '../objects/refs.ts';
@@ -48,7 +48,7 @@ export function requireUnusedFile(
     }
   }
   for (const { spec: volume } of kind === 'secret' ? tx.list('volume') : [])
-    if (volume?.backup?.secret.toLowerCase() === name.toLowerCase())
+    if (volume !== undefined && backupSecrets(volume.backup).includes(name.toLowerCase()))
       throw new ClusterError(
         'FAILED_PRECONDITION',
         `secret ${name} is in use by the backups of volume ${volume.name}: disable them with` +

@@ -10,6 +10,7 @@ import {
   StackState,
   StackStatus,
   VolumeOperationKind,
+  backupSecrets,
 } from '#proto';
 import type { Config, Network, Secret, Service, Stack, StackRevision, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
@@ -158,9 +159,9 @@ function backupsBySecret(
 ): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const volume of tx.list('volume')) {
-    const secret = volume.spec?.backup?.secret ?? '';
     const isGoing = volume.isRemoving || (removesVolumes && isOfStack(volume, stack));
-    if (secret !== '' && !isGoing) found.set(secret.toLowerCase(), volume.spec?.name ?? '');
+    for (const secret of isGoing ? [] : backupSecrets(volume.spec?.backup))
+      found.set(secret, volume.spec?.name ?? '');
   }
   return found;
 }

@@ -19,7 +19,9 @@
  * | `snapshot-schedule.ts` | takes snapshots on their schedule |
  * | `plan-standby.ts`, `standby-loop.ts` | decide about standby copies, and update them |
  * | `volume-jobs.ts`, `node-requests.ts` | the loop under the last two, and their requests to nodes |
- * | `volume-backups.ts` | archives volumes on their schedule |
+ * | `volume-backups.ts` | backs up volumes and checks their repositories on their schedule |
+ * | `restic-repositories.ts`, `backup-command.ts` | find a restic repository and its password, and the task for a command |
+ * | `backup-requests.ts` | asks nodes to run these |
  * | `backup-places.ts` | tells whose an archive is, and whether it would survive the volume's node |
  * | `object-store.ts` | finds S3-compatible stores and their credentials |
  * | `transfers.ts` | copies data from node to node |
@@ -27,6 +29,7 @@
  * | `task-verdict.ts` | tells the orchestrator when tasks must stop because of a move |
  */
 export { archiveKey, backupKey, objectStoreOf } from './object-store.ts';
+export { backupRequests } from './backup-requests.ts';
 export { relayAddress } from './relay-address.ts';
 export { isRestoredInPlace, restoredVolume } from './volume-changes.ts';
 export { NodeTransfers } from './transfers.ts';

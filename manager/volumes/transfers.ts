@@ -19,7 +19,6 @@ import type {
 } from '../agent-requests/index.ts';
 import { connectNodes } from '../streams/open-stream.ts';
 import type { SizedAction, SizedRequests } from './node-requests.ts';
-import type { BackupTransfers } from './volume-backups.ts';
 
 export interface VolumeTransfer {
   readonly volumeId: string;
@@ -54,6 +53,17 @@ export interface VolumeTransfers extends SizedRequests {
   remove(nodeId: string, request: WorkRemoveVolume, signal: AbortSignal): Promise<void>;
   /** Resolves when the node has the image. */
   pull(nodeId: string, image: ImageToPull, signal: AbortSignal): Promise<void>;
+}
+
+export interface BackupTransfers {
+  /** Archives the volume into `store`, or the folder of its policy; the size in bytes once it is durable. */
+  backup(
+    volume: Volume,
+    atMs: Ms,
+    signal: AbortSignal,
+    store: ObjectStore | undefined,
+    owner: string,
+  ): Promise<number>;
 }
 
 export interface ImageToPull {

@@ -1,14 +1,22 @@
-/** Backs up volumes on their schedule. The time of the last backup is in the store, so that a new leader continues. */
+/** Backs up volumes and checks their repositories on their schedule. The last times are in the store, so that a new leader continues. */
 import { hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
-import { VolumeBackup, isNodeAway } from '#proto';
-import type { ObjectStore, Volume } from '#proto';
+import { BackupCheck, VolumeBackup, isNodeAway } from '#proto';
+import type { ObjectStore, Volume, VolumeBackupPolicy, WorkRestic } from '#proto';
 import { parseStoreUrl } from '#spec/validation';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
+import { findNode } from '../objects/refs.ts';
 import type { ReadTransaction, Subscription } from '../store/types.ts';
+import { commandTask } from './backup-command.ts';
 import { knowsOwners, ownerOfBackups } from './backup-places.ts';
+import { commandOutputOf, resultOf } from './backup-requests.ts';
+import type { BackupRequests } from './backup-requests.ts';
+import { nameOf } from './data-requests.ts';
 import { backupKey, objectStoreOf } from './object-store.ts';
+import { backupAction, isNewRepository, resticJob } from './restic-repositories.ts';
+import type { ResticJob } from './restic-repositories.ts';
+import type { BackupTransfers } from './transfers.ts';
 
 /** Pause after a failed backup, unless the schedule is shorter. */
 const retryMs: Ms = 300_000;
@@ -17,21 +25,14 @@ const attemptsMax = 3;
 /** After an election, nodes take longer to find the new leader. */
 const attemptsWhileAwayMax = 15;
 const attemptPauseMs: Ms = 2_000;
+/** Pause after a failed check, which may have read much data. */
+const checkRetryMs: Ms = 3_600_000;
+/** Each check reads the next of this many parts of the data. */
+const checkPartCount = 10;
 /** Maximum concurrent backups. */
 const jobsMax = 4;
 /** Not 0, with which older agents delete all backups in a folder. */
 const keepAll = 2 ** 31;
-
-export interface BackupTransfers {
-  /** Archives the volume into `store`, or the folder of its policy; the size in bytes once it is durable. */
-  backup(
-    volume: Volume,
-    atMs: Ms,
-    signal: AbortSignal,
-    store: ObjectStore | undefined,
-    owner: string,
-  ): Promise<number>;
-}
 
 /** When the next backup is due; Infinity = never. */
 export function backupDueMs({ spec, nodeId, isRemoving, isFresh, lastBackup, search }: Volume): Ms {
@@ -43,6 +44,23 @@ export function backupDueMs({ spec, nodeId, isRemoving, isFresh, lastBackup, sea
   const { atMs, triedAtMs, error } = lastBackup;
   return error === '' ? atMs + policy.periodMs : triedAtMs + Math.min(retryMs, policy.periodMs);
 }
+
+/** When the next check of its repository is due; Infinity = never. The first one follows the first backup. */
+export function checkDueMs(volume: Volume): Ms {
+  const { checkPeriodMs = 0 } = volume.spec?.backup ?? {};
+  if (checkPeriodMs === 0 || !volume.lastBackup?.atMs || backupDueMs(volume) === Infinity)
+    return Infinity;
+  const { atMs = 0, triedAtMs = 0, error = '' } = volume.lastCheck ?? {};
+  if (triedAtMs === 0) return 0;
+  return error === '' ? atMs + checkPeriodMs : triedAtMs + Math.min(checkRetryMs, checkPeriodMs);
+}
+
+const jobOf = (
+  tx: ReadTransaction,
+  volume: Volume,
+  policy: VolumeBackupPolicy,
+  action: WorkRestic['action'],
+): ResticJob => resticJob(tx, findNode(tx, volume.nodeId), policy, nameOf(volume), action);
 
 /** Undefined if the policy names a node. */
 function targetOf(tx: ReadTransaction, volume: Volume, atMs: Ms): ObjectStore | undefined {
@@ -67,15 +85,20 @@ function withSafeRetention(tx: ReadTransaction, volume: Volume): Volume {
   return { ...volume, spec: { ...spec, backup: { ...spec.backup, keep: keepAll } } };
 }
 
+interface Options extends LoopDependencies {
+  readonly transfers: BackupTransfers;
+  readonly requests: BackupRequests;
+}
+
 export class VolumeBackups implements LeaderLoop {
-  readonly #options: LoopDependencies & { readonly transfers: BackupTransfers };
+  readonly #options: Options;
   readonly #loop: ReconcileLoop;
   readonly #abort = new AbortController();
   readonly #running = new Set<string>();
   readonly #done;
   #watch: Subscription | undefined;
 
-  constructor(options: LoopDependencies & { readonly transfers: BackupTransfers }) {
+  constructor(options: Options) {
     this.#options = options;
     this.#done = options.metrics.counter(
       'tessera_volume_backups_total',
@@ -107,21 +130,25 @@ export class VolumeBackups implements LeaderLoop {
     const { clock, store } = this.#options;
     const nowMs = clock.now();
     for (const volume of store.readSnapshot().list('volume')) {
-      const dueMs = backupDueMs(volume);
+      const [backupMs, checkMs] = [backupDueMs(volume), checkDueMs(volume)];
+      const policy = volume.spec?.backup;
+      const dueMs = Math.min(backupMs, checkMs);
       if (dueMs > nowMs) this.#loop.triggerAt(dueMs);
-      else if (!this.#running.has(volume.id) && this.#running.size < jobsMax)
-        void this.#backUp(volume, nowMs);
+      else if (policy && !this.#running.has(volume.id) && this.#running.size < jobsMax)
+        void (checkMs < backupMs
+          ? this.#check(volume, policy, nowMs)
+          : this.#backUp(volume, nowMs));
     }
     return Promise.resolve(0);
   }
 
-  async #attempt(volume: Volume, atMs: Ms, target: ObjectStore | undefined): Promise<number> {
-    const { clock, store, transfers } = this.#options;
+  /** Tries again after errors that pass by themselves. */
+  async #attempt<T>(volume: Volume, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { clock, store } = this.#options;
     const { signal } = this.#abort;
-    const owner = store.view((tx) => ownerOfBackups(tx, volume));
     for (let count = 1; ; count++) {
       try {
-        return await transfers.backup(volume, atMs, signal, target, owner);
+        return await work(signal);
       } catch (error) {
         const mayPass = hasCode(error, 'UNAVAILABLE') || hasCode(error, 'DATA_LOSS');
         if (!mayPass || count >= (isNodeAway(error) ? attemptsWhileAwayMax : attemptsMax))
@@ -133,35 +160,79 @@ export class VolumeBackups implements LeaderLoop {
     }
   }
 
+  /** Returns the size of the backup. */
+  async #write(volume: Volume, atMs: Ms, signal: AbortSignal): Promise<number> {
+    const { store, transfers, requests } = this.#options;
+    const policy = volume.spec?.backup;
+    if (policy?.format === 'restic') {
+      // While the repository may be damaged, an older backup may be the last good one.
+      const keep = volume.lastCheck?.error ? 0 : policy.keep;
+      const job = store.view((tx) =>
+        jobOf(tx, volume, policy, backupAction(tx, volume, atMs, keep)),
+      );
+      return (await resultOf(requests.restic(job, signal)))[0]?.sizeBytes ?? 0;
+    }
+    const target = store.view((tx) => targetOf(tx, volume, atMs));
+    const safe = store.view((tx) => withSafeRetention(tx, volume));
+    const owner = store.view((tx) => ownerOfBackups(tx, volume));
+    return transfers.backup(safe, atMs, signal, target, owner);
+  }
+
   async #backUp(volume: Volume, atMs: Ms): Promise<void> {
-    const { store, log } = this.#options;
+    const { store, log, requests } = this.#options;
     this.#running.add(volume.id);
-    const name = volume.spec?.name;
     let done: Partial<VolumeBackup>;
     try {
-      const target = store.view((tx) => targetOf(tx, volume, atMs));
-      const safe = store.view((tx) => withSafeRetention(tx, volume));
-      const sizeBytes = await this.#attempt(safe, atMs, target);
-      done = { atMs, sizeBytes, error: '' };
+      await this.#attempt(volume, async (signal) => {
+        const task = store.view((tx) => commandTask(tx, volume));
+        if (task !== undefined) await requests.runCommand(volume, task, signal);
+      });
+      const sizeBytes = await this.#attempt(volume, (signal) => this.#write(volume, atMs, signal));
+      done = { atMs, sizeBytes, error: '', commandOutput: '' };
       this.#done.inc({ outcome: 'ok' });
     } catch (error) {
-      done = { error: messageOf(error) };
+      done = { error: messageOf(error), commandOutput: commandOutputOf(error) };
       this.#done.inc({ outcome: 'failed' });
       if (!this.#abort.signal.aborted)
-        log.error('volume backup failed', { volume: name, err: messageOf(error) });
+        log.error('volume backup failed', { volume: nameOf(volume), err: messageOf(error) });
     }
+    await this.#record(volume, ({ lastBackup }) => ({
+      lastBackup: VolumeBackup.create({ ...lastBackup, ...done, triedAtMs: atMs }),
+    }));
+  }
+
+  async #check(volume: Volume, policy: VolumeBackupPolicy, atMs: Ms): Promise<void> {
+    const { store, log, requests } = this.#options;
+    this.#running.add(volume.id);
+    const { passedCount = 0 } = volume.lastCheck ?? {};
+    // A part that has failed is read again, so that the alert does not end while it is damaged.
+    const check = { part: (passedCount % checkPartCount) + 1, partCount: checkPartCount };
+    let done: Partial<BackupCheck> = { atMs, error: '', passedCount: passedCount + 1 };
     try {
-      // The new leader restarts the backup.
+      const job = store.view((tx) => jobOf(tx, volume, policy, { kind: 'check', check }));
+      await this.#attempt(volume, (signal) => resultOf(requests.restic(job, signal)));
+    } catch (error) {
+      done = { error: messageOf(error) };
+      if (!this.#abort.signal.aborted)
+        log.error('check of backups failed', { volume: nameOf(volume), err: messageOf(error) });
+    }
+    await this.#record(volume, ({ spec, lastCheck }) =>
+      spec?.backup?.checkPeriodMs
+        ? { lastCheck: BackupCheck.create({ ...lastCheck, ...done, triedAtMs: atMs }) }
+        : {},
+    );
+  }
+
+  async #record(volume: Volume, change: (present: Volume) => Partial<Volume>): Promise<void> {
+    const { store, log } = this.#options;
+    try {
+      // The new leader starts again.
       if (this.#abort.signal.aborted) return;
       await store.update((tx) => {
         const present = tx.get('volume', volume.id);
-        if (present === undefined) return;
-        const lastBackup = VolumeBackup.create({
-          ...present.lastBackup,
-          ...done,
-          triedAtMs: atMs,
-        });
-        tx.update('volume', { ...present, lastBackup });
+        if (present === undefined || isNewRepository(present.spec?.backup, volume.spec?.backup))
+          return;
+        tx.update('volume', { ...present, ...change(present) });
       });
     } catch (error) {
       if (!hasCode(error, 'NOT_LEADER')) log.warn('recording a backup failed', { err: error });

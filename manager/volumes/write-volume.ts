@@ -9,6 +9,7 @@ import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { backupKey, objectStoreOf } from './object-store.ts';
 import { diskObstacle, missingDisk } from './plan-operation.ts';
+import { passwordOf, recordsAfter } from './restic-repositories.ts';
 import { withPresentDisk } from './volume-changes.ts';
 import {
   isSameName,
@@ -22,6 +23,7 @@ import {
 function withBackupNode(tx: ReadTransaction, spec: VolumeSpec): VolumeSpec {
   const { backup } = spec;
   if (backup === undefined) return spec;
+  if (backup.format === 'restic') passwordOf(tx, backup.passwordSecret);
   if (backup.url !== '') {
     const place = parseStoreUrl(backup.url);
     // Rejects invalid credentials now rather than at the first backup.
@@ -72,7 +74,7 @@ export function volumeAfter(tx: ReadTransaction, volume: Volume, spec: VolumeSpe
       `volume ${spec.name} has ${disk.filesystem}, which cannot be changed: restore a backup of it into a new volume`,
     );
   const next = withPresentDisk(volume, isSameBackup ? spec : withBackupNode(tx, spec));
-  return { ...volume, spec: next };
+  return { ...volume, spec: next, ...recordsAfter(volume, next.backup) };
 }
 
 function requireNoOwner(tx: ReadTransaction, volume: Volume): void {

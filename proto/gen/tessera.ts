@@ -9732,6 +9732,9 @@ export interface BackupVolumeRequest {
   readonly ref: string;
   readonly url: string;
   readonly secret: string;
+  readonly format: string;
+  readonly passwordSecret: string;
+  readonly skipsCommand: boolean;
 }
 export const BackupVolumeRequest: MessageCodec<BackupVolumeRequest> = {
   typeName: 'tessera.v1.BackupVolumeRequest',
@@ -9739,14 +9742,20 @@ export const BackupVolumeRequest: MessageCodec<BackupVolumeRequest> = {
     { name: 'ref', number: 1, type: 'string', shape: 'one' },
     { name: 'url', number: 160, type: 'string', shape: 'one' },
     { name: 'secret', number: 161, type: 'string', shape: 'one' },
+    { name: 'format', number: 170, type: 'string', shape: 'one' },
+    { name: 'passwordSecret', number: 171, type: 'string', shape: 'one' },
+    { name: 'skipsCommand', number: 172, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { ref: '', url: '', secret: '', ...init };
+    return { ref: '', url: '', secret: '', format: '', passwordSecret: '', skipsCommand: false, ...init };
   },
   write(m, w) {
     if (m.ref !== '') w.uint32(10).string(m.ref);
     if (m.url !== '') w.uint32(1282).string(m.url);
     if (m.secret !== '') w.uint32(1290).string(m.secret);
+    if (m.format !== '') w.uint32(1362).string(m.format);
+    if (m.passwordSecret !== '') w.uint32(1370).string(m.passwordSecret);
+    if (m.skipsCommand !== false) w.uint32(1376).bool(m.skipsCommand);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -9767,6 +9776,15 @@ export const BackupVolumeRequest: MessageCodec<BackupVolumeRequest> = {
           break;
         case 161:
           m.secret = r.string();
+          break;
+        case 170:
+          m.format = r.string();
+          break;
+        case 171:
+          m.passwordSecret = r.string();
+          break;
+        case 172:
+          m.skipsCommand = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -9900,6 +9918,7 @@ export interface ListVolumeBackupsRequest {
   readonly ref: string;
   readonly from: string;
   readonly secret: string;
+  readonly passwordSecret: string;
 }
 export const ListVolumeBackupsRequest: MessageCodec<ListVolumeBackupsRequest> = {
   typeName: 'tessera.v1.ListVolumeBackupsRequest',
@@ -9907,14 +9926,16 @@ export const ListVolumeBackupsRequest: MessageCodec<ListVolumeBackupsRequest> = 
     { name: 'ref', number: 1, type: 'string', shape: 'one' },
     { name: 'from', number: 2, type: 'string', shape: 'one' },
     { name: 'secret', number: 3, type: 'string', shape: 'one' },
+    { name: 'passwordSecret', number: 4, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { ref: '', from: '', secret: '', ...init };
+    return { ref: '', from: '', secret: '', passwordSecret: '', ...init };
   },
   write(m, w) {
     if (m.ref !== '') w.uint32(10).string(m.ref);
     if (m.from !== '') w.uint32(18).string(m.from);
     if (m.secret !== '') w.uint32(26).string(m.secret);
+    if (m.passwordSecret !== '') w.uint32(34).string(m.passwordSecret);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -9935,6 +9956,9 @@ export const ListVolumeBackupsRequest: MessageCodec<ListVolumeBackupsRequest> = 
           break;
         case 3:
           m.secret = r.string();
+          break;
+        case 4:
+          m.passwordSecret = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -9999,6 +10023,7 @@ export interface RestoreVolumeHeader {
   readonly nodeRef: string;
   readonly url: string;
   readonly secret: string;
+  readonly passwordSecret: string;
 }
 export const RestoreVolumeHeader: MessageCodec<RestoreVolumeHeader> = {
   typeName: 'tessera.v1.RestoreVolumeHeader',
@@ -10007,15 +10032,17 @@ export const RestoreVolumeHeader: MessageCodec<RestoreVolumeHeader> = {
     { name: 'nodeRef', number: 2, type: 'string', shape: 'one' },
     { name: 'url', number: 160, type: 'string', shape: 'one' },
     { name: 'secret', number: 161, type: 'string', shape: 'one' },
+    { name: 'passwordSecret', number: 171, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { ref: '', nodeRef: '', url: '', secret: '', ...init };
+    return { ref: '', nodeRef: '', url: '', secret: '', passwordSecret: '', ...init };
   },
   write(m, w) {
     if (m.ref !== '') w.uint32(10).string(m.ref);
     if (m.nodeRef !== '') w.uint32(18).string(m.nodeRef);
     if (m.url !== '') w.uint32(1282).string(m.url);
     if (m.secret !== '') w.uint32(1290).string(m.secret);
+    if (m.passwordSecret !== '') w.uint32(1370).string(m.passwordSecret);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -10039,6 +10066,9 @@ export const RestoreVolumeHeader: MessageCodec<RestoreVolumeHeader> = {
           break;
         case 161:
           m.secret = r.string();
+          break;
+        case 171:
+          m.passwordSecret = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -16373,6 +16403,9 @@ export interface WorkRequest {
     | { readonly kind: 'localVolume'; readonly localVolume: WorkLocalVolume }
     | { readonly kind: 'findBlobs'; readonly findBlobs: WorkFindBlobs }
     | { readonly kind: 'uploadVolume'; readonly uploadVolume: WorkUploadVolume }
+    | { readonly kind: 'restic'; readonly restic: WorkRestic }
+    | { readonly kind: 'serveRepository'; readonly serveRepository: string }
+    | { readonly kind: 'backupCommand'; readonly backupCommand: WorkBackupCommand }
     | { readonly kind: 'readStats'; readonly readStats: WorkReadStats }
     | { readonly kind: 'readUsage'; readonly readUsage: WorkReadUsage }
     | { readonly kind: 'readRecentUsage'; readonly readRecentUsage: WorkReadRecentUsage }
@@ -16406,6 +16439,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'localVolume', number: 99, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkLocalVolume as MessageCodec<never> },
     { name: 'findBlobs', number: 120, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkFindBlobs as MessageCodec<never> },
     { name: 'uploadVolume', number: 160, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkUploadVolume as MessageCodec<never> },
+    { name: 'restic', number: 170, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkRestic as MessageCodec<never> },
+    { name: 'serveRepository', number: 171, type: 'string', shape: 'one', oneof: 'kind' },
+    { name: 'backupCommand', number: 172, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkBackupCommand as MessageCodec<never> },
     { name: 'readStats', number: 180, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadStats as MessageCodec<never> },
     { name: 'readUsage', number: 220, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadUsage as MessageCodec<never> },
     { name: 'readRecentUsage', number: 221, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadRecentUsage as MessageCodec<never> },
@@ -16483,6 +16519,15 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'uploadVolume':
         WorkUploadVolume.write(m.kind.uploadVolume, w.uint32(1282).fork()).ldelim();
+        break;
+      case 'restic':
+        WorkRestic.write(m.kind.restic, w.uint32(1362).fork()).ldelim();
+        break;
+      case 'serveRepository':
+        w.uint32(1370).string(m.kind.serveRepository);
+        break;
+      case 'backupCommand':
+        WorkBackupCommand.write(m.kind.backupCommand, w.uint32(1378).fork()).ldelim();
         break;
       case 'readStats':
         WorkReadStats.write(m.kind.readStats, w.uint32(1442).fork()).ldelim();
@@ -16580,6 +16625,15 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 160:
           m.kind = { kind: 'uploadVolume', uploadVolume: WorkUploadVolume.read(r, r.uint32() + r.pos) };
+          break;
+        case 170:
+          m.kind = { kind: 'restic', restic: WorkRestic.read(r, r.uint32() + r.pos) };
+          break;
+        case 171:
+          m.kind = { kind: 'serveRepository', serveRepository: r.string() };
+          break;
+        case 172:
+          m.kind = { kind: 'backupCommand', backupCommand: WorkBackupCommand.read(r, r.uint32() + r.pos) };
           break;
         case 180:
           m.kind = { kind: 'readStats', readStats: WorkReadStats.read(r, r.uint32() + r.pos) };
@@ -18657,6 +18711,418 @@ export const WorkReadBackup: MessageCodec<WorkReadBackup> = {
   },
 };
 
+export interface WorkRestic {
+  readonly repository?: ResticRepository | undefined;
+  readonly action?:
+    | { readonly kind: 'backup'; readonly backup: ResticBackup }
+    | { readonly kind: 'list'; readonly list: boolean }
+    | { readonly kind: 'restore'; readonly restore: ResticRestore }
+    | { readonly kind: 'check'; readonly check: ResticCheck }
+    | undefined;
+}
+export const WorkRestic: MessageCodec<WorkRestic> = {
+  typeName: 'tessera.v1.WorkRestic',
+  fields: [
+    { name: 'repository', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => ResticRepository as MessageCodec<never> },
+    { name: 'backup', number: 2, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ResticBackup as MessageCodec<never> },
+    { name: 'list', number: 3, type: 'bool', shape: 'one', oneof: 'action' },
+    { name: 'restore', number: 4, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ResticRestore as MessageCodec<never> },
+    { name: 'check', number: 5, type: 'object', shape: 'one', oneof: 'action', message: (): MessageCodec<never> => ResticCheck as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.repository !== undefined) ResticRepository.write(m.repository, w.uint32(10).fork()).ldelim();
+    switch (m.action?.kind) {
+      case 'backup':
+        ResticBackup.write(m.action.backup, w.uint32(18).fork()).ldelim();
+        break;
+      case 'list':
+        w.uint32(24).bool(m.action.list);
+        break;
+      case 'restore':
+        ResticRestore.write(m.action.restore, w.uint32(34).fork()).ldelim();
+        break;
+      case 'check':
+        ResticCheck.write(m.action.check, w.uint32(42).fork()).ldelim();
+        break;
+    }
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkRestic.write, m);
+  },
+  read(r, end) {
+    const m = WorkRestic.create() as Mutable<WorkRestic>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.repository = ResticRepository.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.action = { kind: 'backup', backup: ResticBackup.read(r, r.uint32() + r.pos) };
+          break;
+        case 3:
+          m.action = { kind: 'list', list: r.bool() };
+          break;
+        case 4:
+          m.action = { kind: 'restore', restore: ResticRestore.read(r, r.uint32() + r.pos) };
+          break;
+        case 5:
+          m.action = { kind: 'check', check: ResticCheck.read(r, r.uint32() + r.pos) };
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkRestic;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkRestic.read(r, r.len);
+  },
+};
+
+export interface ResticRepository {
+  readonly name: string;
+  readonly password: string;
+  readonly directory: string;
+  readonly isRemote: boolean;
+  readonly store?: ObjectStore | undefined;
+}
+export const ResticRepository: MessageCodec<ResticRepository> = {
+  typeName: 'tessera.v1.ResticRepository',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'password', number: 2, type: 'string', shape: 'one' },
+    { name: 'directory', number: 3, type: 'string', shape: 'one' },
+    { name: 'isRemote', number: 4, type: 'bool', shape: 'one' },
+    { name: 'store', number: 5, type: 'object', shape: 'one', message: (): MessageCodec<never> => ObjectStore as MessageCodec<never> },
+  ],
+  create(init) {
+    return { name: '', password: '', directory: '', isRemote: false, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.password !== '') w.uint32(18).string(m.password);
+    if (m.directory !== '') w.uint32(26).string(m.directory);
+    if (m.isRemote !== false) w.uint32(32).bool(m.isRemote);
+    if (m.store !== undefined) ObjectStore.write(m.store, w.uint32(42).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ResticRepository.write, m);
+  },
+  read(r, end) {
+    const m = ResticRepository.create() as Mutable<ResticRepository>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.password = r.string();
+          break;
+        case 3:
+          m.directory = r.string();
+          break;
+        case 4:
+          m.isRemote = r.bool();
+          break;
+        case 5:
+          m.store = ObjectStore.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ResticRepository;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ResticRepository.read(r, r.len);
+  },
+};
+
+export interface ResticBackup {
+  readonly volume?: WorkSendVolume | undefined;
+  readonly atMs: number;
+  readonly owner: string;
+  readonly isScheduled: boolean;
+  readonly keep: number;
+  readonly replacedAtMs: number;
+}
+export const ResticBackup: MessageCodec<ResticBackup> = {
+  typeName: 'tessera.v1.ResticBackup',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => WorkSendVolume as MessageCodec<never> },
+    { name: 'atMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'owner', number: 3, type: 'string', shape: 'one' },
+    { name: 'isScheduled', number: 4, type: 'bool', shape: 'one' },
+    { name: 'keep', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'replacedAtMs', number: 6, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { atMs: 0, owner: '', isScheduled: false, keep: 0, replacedAtMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) WorkSendVolume.write(m.volume, w.uint32(10).fork()).ldelim();
+    if (m.atMs !== 0) w.uint32(16).uint64(safe(m.atMs, 'atMs'));
+    if (m.owner !== '') w.uint32(26).string(m.owner);
+    if (m.isScheduled !== false) w.uint32(32).bool(m.isScheduled);
+    if (m.keep !== 0) w.uint32(40).uint32(m.keep);
+    if (m.replacedAtMs !== 0) w.uint32(48).uint64(safe(m.replacedAtMs, 'replacedAtMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ResticBackup.write, m);
+  },
+  read(r, end) {
+    const m = ResticBackup.create() as Mutable<ResticBackup>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = WorkSendVolume.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 3:
+          m.owner = r.string();
+          break;
+        case 4:
+          m.isScheduled = r.bool();
+          break;
+        case 5:
+          m.keep = r.uint32();
+          break;
+        case 6:
+          m.replacedAtMs = toSafe(r.uint64(), 'replacedAtMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ResticBackup;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ResticBackup.read(r, r.len);
+  },
+};
+
+export interface ResticRestore {
+  readonly volume?: WorkReceiveVolume | undefined;
+  readonly snapshot: string;
+}
+export const ResticRestore: MessageCodec<ResticRestore> = {
+  typeName: 'tessera.v1.ResticRestore',
+  fields: [
+    { name: 'volume', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => WorkReceiveVolume as MessageCodec<never> },
+    { name: 'snapshot', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { snapshot: '', ...init };
+  },
+  write(m, w) {
+    if (m.volume !== undefined) WorkReceiveVolume.write(m.volume, w.uint32(10).fork()).ldelim();
+    if (m.snapshot !== '') w.uint32(18).string(m.snapshot);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ResticRestore.write, m);
+  },
+  read(r, end) {
+    const m = ResticRestore.create() as Mutable<ResticRestore>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volume = WorkReceiveVolume.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.snapshot = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ResticRestore;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ResticRestore.read(r, r.len);
+  },
+};
+
+export interface ResticCheck {
+  readonly part: number;
+  readonly partCount: number;
+}
+export const ResticCheck: MessageCodec<ResticCheck> = {
+  typeName: 'tessera.v1.ResticCheck',
+  fields: [
+    { name: 'part', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'partCount', number: 2, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { part: 0, partCount: 0, ...init };
+  },
+  write(m, w) {
+    if (m.part !== 0) w.uint32(8).uint32(m.part);
+    if (m.partCount !== 0) w.uint32(16).uint32(m.partCount);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ResticCheck.write, m);
+  },
+  read(r, end) {
+    const m = ResticCheck.create() as Mutable<ResticCheck>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.part = r.uint32();
+          break;
+        case 2:
+          m.partCount = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ResticCheck;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ResticCheck.read(r, r.len);
+  },
+};
+
+export interface WorkBackupCommand {
+  readonly taskId: string;
+  readonly volumeName: string;
+  readonly command: string;
+  readonly timeoutMs: number;
+}
+export const WorkBackupCommand: MessageCodec<WorkBackupCommand> = {
+  typeName: 'tessera.v1.WorkBackupCommand',
+  fields: [
+    { name: 'taskId', number: 1, type: 'string', shape: 'one' },
+    { name: 'volumeName', number: 2, type: 'string', shape: 'one' },
+    { name: 'command', number: 3, type: 'string', shape: 'one' },
+    { name: 'timeoutMs', number: 4, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { taskId: '', volumeName: '', command: '', timeoutMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.taskId !== '') w.uint32(10).string(m.taskId);
+    if (m.volumeName !== '') w.uint32(18).string(m.volumeName);
+    if (m.command !== '') w.uint32(26).string(m.command);
+    if (m.timeoutMs !== 0) w.uint32(32).uint64(safe(m.timeoutMs, 'timeoutMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkBackupCommand.write, m);
+  },
+  read(r, end) {
+    const m = WorkBackupCommand.create() as Mutable<WorkBackupCommand>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.taskId = r.string();
+          break;
+        case 2:
+          m.volumeName = r.string();
+          break;
+        case 3:
+          m.command = r.string();
+          break;
+        case 4:
+          m.timeoutMs = toSafe(r.uint64(), 'timeoutMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkBackupCommand;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkBackupCommand.read(r, r.len);
+  },
+};
+
+export interface BackupCommandResult {
+  readonly exitCode: number;
+  readonly isTimedOut: boolean;
+  readonly output: string;
+}
+export const BackupCommandResult: MessageCodec<BackupCommandResult> = {
+  typeName: 'tessera.v1.BackupCommandResult',
+  fields: [
+    { name: 'exitCode', number: 1, type: 'int32', shape: 'one' },
+    { name: 'isTimedOut', number: 2, type: 'bool', shape: 'one' },
+    { name: 'output', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { exitCode: 0, isTimedOut: false, output: '', ...init };
+  },
+  write(m, w) {
+    if (m.exitCode !== 0) w.uint32(8).int32(m.exitCode);
+    if (m.isTimedOut !== false) w.uint32(16).bool(m.isTimedOut);
+    if (m.output !== '') w.uint32(26).string(m.output);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(BackupCommandResult.write, m);
+  },
+  read(r, end) {
+    const m = BackupCommandResult.create() as Mutable<BackupCommandResult>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.exitCode = r.int32();
+          break;
+        case 2:
+          m.isTimedOut = r.bool();
+          break;
+        case 3:
+          m.output = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as BackupCommandResult;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return BackupCommandResult.read(r, r.len);
+  },
+};
+
 export interface WorkDiagnoseNetworks {
   readonly networkIds: readonly string[];
   readonly absent: readonly string[];
@@ -18841,6 +19307,7 @@ export interface WorkUp {
     | { readonly kind: 'volumeChunk'; readonly volumeChunk: Uint8Array }
     | { readonly kind: 'backupArchives'; readonly backupArchives: BackupArchives }
     | { readonly kind: 'snapshotIds'; readonly snapshotIds: SnapshotIds }
+    | { readonly kind: 'backupCommandResult'; readonly backupCommandResult: BackupCommandResult }
     | { readonly kind: 'foundBlobs'; readonly foundBlobs: FoundBlobs }
     | { readonly kind: 'nodeTaskStats'; readonly nodeTaskStats: NodeTaskStats }
     | { readonly kind: 'nodeUsage'; readonly nodeUsage: NodeUsage }
@@ -18866,6 +19333,7 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'volumeChunk', number: 91, type: 'bytes', shape: 'one', oneof: 'body' },
     { name: 'backupArchives', number: 92, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => BackupArchives as MessageCodec<never> },
     { name: 'snapshotIds', number: 93, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => SnapshotIds as MessageCodec<never> },
+    { name: 'backupCommandResult', number: 170, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => BackupCommandResult as MessageCodec<never> },
     { name: 'foundBlobs', number: 120, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => FoundBlobs as MessageCodec<never> },
     { name: 'nodeTaskStats', number: 180, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeTaskStats as MessageCodec<never> },
     { name: 'nodeUsage', number: 220, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeUsage as MessageCodec<never> },
@@ -18919,6 +19387,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'snapshotIds':
         SnapshotIds.write(m.body.snapshotIds, w.uint32(746).fork()).ldelim();
+        break;
+      case 'backupCommandResult':
+        BackupCommandResult.write(m.body.backupCommandResult, w.uint32(1362).fork()).ldelim();
         break;
       case 'foundBlobs':
         FoundBlobs.write(m.body.foundBlobs, w.uint32(962).fork()).ldelim();
@@ -18992,6 +19463,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 93:
           m.body = { kind: 'snapshotIds', snapshotIds: SnapshotIds.read(r, r.uint32() + r.pos) };
+          break;
+        case 170:
+          m.body = { kind: 'backupCommandResult', backupCommandResult: BackupCommandResult.read(r, r.uint32() + r.pos) };
           break;
         case 120:
           m.body = { kind: 'foundBlobs', foundBlobs: FoundBlobs.read(r, r.uint32() + r.pos) };
@@ -24131,6 +24605,7 @@ export interface Volume {
   readonly standby?: VolumeStandby | undefined;
   readonly lastSnapshot?: VolumeBackup | undefined;
   readonly failover?: VolumeFailover | undefined;
+  readonly lastCheck?: BackupCheck | undefined;
 }
 export const Volume: MessageCodec<Volume> = {
   typeName: 'tessera.v1.Volume',
@@ -24156,6 +24631,7 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'standby', number: 33, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeStandby as MessageCodec<never> },
     { name: 'lastSnapshot', number: 34, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackup as MessageCodec<never> },
     { name: 'failover', number: 35, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeFailover as MessageCodec<never> },
+    { name: 'lastCheck', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => BackupCheck as MessageCodec<never> },
   ],
   create(init) {
     return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, ...init };
@@ -24182,6 +24658,7 @@ export const Volume: MessageCodec<Volume> = {
     if (m.standby !== undefined) VolumeStandby.write(m.standby, w.uint32(266).fork()).ldelim();
     if (m.lastSnapshot !== undefined) VolumeBackup.write(m.lastSnapshot, w.uint32(274).fork()).ldelim();
     if (m.failover !== undefined) VolumeFailover.write(m.failover, w.uint32(282).fork()).ldelim();
+    if (m.lastCheck !== undefined) BackupCheck.write(m.lastCheck, w.uint32(402).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24256,6 +24733,9 @@ export const Volume: MessageCodec<Volume> = {
           break;
         case 35:
           m.failover = VolumeFailover.read(r, r.uint32() + r.pos);
+          break;
+        case 50:
+          m.lastCheck = BackupCheck.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24950,6 +25430,11 @@ export interface VolumeBackupPolicy {
   readonly directory: string;
   readonly url: string;
   readonly secret: string;
+  readonly format: string;
+  readonly passwordSecret: string;
+  readonly checkPeriodMs: number;
+  readonly command: string;
+  readonly commandTimeoutMs: number;
 }
 export const VolumeBackupPolicy: MessageCodec<VolumeBackupPolicy> = {
   typeName: 'tessera.v1.VolumeBackupPolicy',
@@ -24960,9 +25445,14 @@ export const VolumeBackupPolicy: MessageCodec<VolumeBackupPolicy> = {
     { name: 'directory', number: 4, type: 'string', shape: 'one' },
     { name: 'url', number: 160, type: 'string', shape: 'one' },
     { name: 'secret', number: 161, type: 'string', shape: 'one' },
+    { name: 'format', number: 170, type: 'string', shape: 'one' },
+    { name: 'passwordSecret', number: 171, type: 'string', shape: 'one' },
+    { name: 'checkPeriodMs', number: 172, type: 'uint64', shape: 'one' },
+    { name: 'command', number: 173, type: 'string', shape: 'one' },
+    { name: 'commandTimeoutMs', number: 174, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { periodMs: 0, keep: 0, nodeId: '', directory: '', url: '', secret: '', ...init };
+    return { periodMs: 0, keep: 0, nodeId: '', directory: '', url: '', secret: '', format: '', passwordSecret: '', checkPeriodMs: 0, command: '', commandTimeoutMs: 0, ...init };
   },
   write(m, w) {
     if (m.periodMs !== 0) w.uint32(8).uint64(safe(m.periodMs, 'periodMs'));
@@ -24971,6 +25461,11 @@ export const VolumeBackupPolicy: MessageCodec<VolumeBackupPolicy> = {
     if (m.directory !== '') w.uint32(34).string(m.directory);
     if (m.url !== '') w.uint32(1282).string(m.url);
     if (m.secret !== '') w.uint32(1290).string(m.secret);
+    if (m.format !== '') w.uint32(1362).string(m.format);
+    if (m.passwordSecret !== '') w.uint32(1370).string(m.passwordSecret);
+    if (m.checkPeriodMs !== 0) w.uint32(1376).uint64(safe(m.checkPeriodMs, 'checkPeriodMs'));
+    if (m.command !== '') w.uint32(1386).string(m.command);
+    if (m.commandTimeoutMs !== 0) w.uint32(1392).uint64(safe(m.commandTimeoutMs, 'commandTimeoutMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25001,6 +25496,21 @@ export const VolumeBackupPolicy: MessageCodec<VolumeBackupPolicy> = {
         case 161:
           m.secret = r.string();
           break;
+        case 170:
+          m.format = r.string();
+          break;
+        case 171:
+          m.passwordSecret = r.string();
+          break;
+        case 172:
+          m.checkPeriodMs = toSafe(r.uint64(), 'checkPeriodMs');
+          break;
+        case 173:
+          m.command = r.string();
+          break;
+        case 174:
+          m.commandTimeoutMs = toSafe(r.uint64(), 'commandTimeoutMs');
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25018,6 +25528,7 @@ export interface VolumeBackup {
   readonly sizeBytes: number;
   readonly error: string;
   readonly triedAtMs: number;
+  readonly commandOutput: string;
 }
 export const VolumeBackup: MessageCodec<VolumeBackup> = {
   typeName: 'tessera.v1.VolumeBackup',
@@ -25026,15 +25537,17 @@ export const VolumeBackup: MessageCodec<VolumeBackup> = {
     { name: 'sizeBytes', number: 2, type: 'uint64', shape: 'one' },
     { name: 'error', number: 3, type: 'string', shape: 'one' },
     { name: 'triedAtMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'commandOutput', number: 5, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { atMs: 0, sizeBytes: 0, error: '', triedAtMs: 0, ...init };
+    return { atMs: 0, sizeBytes: 0, error: '', triedAtMs: 0, commandOutput: '', ...init };
   },
   write(m, w) {
     if (m.atMs !== 0) w.uint32(8).uint64(safe(m.atMs, 'atMs'));
     if (m.sizeBytes !== 0) w.uint32(16).uint64(safe(m.sizeBytes, 'sizeBytes'));
     if (m.error !== '') w.uint32(26).string(m.error);
     if (m.triedAtMs !== 0) w.uint32(32).uint64(safe(m.triedAtMs, 'triedAtMs'));
+    if (m.commandOutput !== '') w.uint32(42).string(m.commandOutput);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25059,6 +25572,9 @@ export const VolumeBackup: MessageCodec<VolumeBackup> = {
         case 4:
           m.triedAtMs = toSafe(r.uint64(), 'triedAtMs');
           break;
+        case 5:
+          m.commandOutput = r.string();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -25068,6 +25584,64 @@ export const VolumeBackup: MessageCodec<VolumeBackup> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return VolumeBackup.read(r, r.len);
+  },
+};
+
+export interface BackupCheck {
+  readonly atMs: number;
+  readonly error: string;
+  readonly triedAtMs: number;
+  readonly passedCount: number;
+}
+export const BackupCheck: MessageCodec<BackupCheck> = {
+  typeName: 'tessera.v1.BackupCheck',
+  fields: [
+    { name: 'atMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'error', number: 2, type: 'string', shape: 'one' },
+    { name: 'triedAtMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'passedCount', number: 4, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { atMs: 0, error: '', triedAtMs: 0, passedCount: 0, ...init };
+  },
+  write(m, w) {
+    if (m.atMs !== 0) w.uint32(8).uint64(safe(m.atMs, 'atMs'));
+    if (m.error !== '') w.uint32(18).string(m.error);
+    if (m.triedAtMs !== 0) w.uint32(24).uint64(safe(m.triedAtMs, 'triedAtMs'));
+    if (m.passedCount !== 0) w.uint32(32).uint32(m.passedCount);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(BackupCheck.write, m);
+  },
+  read(r, end) {
+    const m = BackupCheck.create() as Mutable<BackupCheck>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 2:
+          m.error = r.string();
+          break;
+        case 3:
+          m.triedAtMs = toSafe(r.uint64(), 'triedAtMs');
+          break;
+        case 4:
+          m.passedCount = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as BackupCheck;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return BackupCheck.read(r, r.len);
   },
 };
 

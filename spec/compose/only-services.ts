@@ -33,7 +33,7 @@ export function withOnlyServices(
   const volumes = spec.volumes.filter(({ name }) => mounts.includes(name));
   const secrets = [
     ...sourcesOf('secrets'),
-    ...volumes.flatMap(({ backup }) => backup?.secret ?? []),
+    ...volumes.flatMap(({ backup }) => (backup ? [backup.secret, backup.passwordSecret] : [])),
   ];
   return {
     ...spec,

@@ -3,7 +3,7 @@
  * services in inactive profiles; those may not exist, and a cluster may not support them.
  */
 import type { ComposeProject, ComposeService } from './model.ts';
-import { backupSecretOf } from './convert/backups.ts';
+import { backupSecretsOf } from './convert/backups.ts';
 import { routeSecretsOf } from './convert/extension.ts';
 import { traefikSecretsOf } from './traefik/settings.ts';
 
@@ -33,7 +33,7 @@ export function withUsedObjects(project: ComposeProject): ComposeProject {
     new Set(services.flatMap(namesIn[kind]));
   const volumes = namesOf('volumes');
   const backupSecrets = Object.entries(project.volumes ?? {}).flatMap(([key, volume]) =>
-    volumes.has(key) ? [backupSecretOf(volume)] : [],
+    volumes.has(key) ? backupSecretsOf(volume) : [],
   );
   const secrets = [
     ...backupSecrets,

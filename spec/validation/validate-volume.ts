@@ -46,6 +46,34 @@ function validateOptions(options: Readonly<Record<string, string>>): void {
     );
 }
 
+const commandLengthMax = 8_192;
+const commandTimeoutMsMax = 86_400_000;
+
+function validateBackupMethod(policy: VolumeBackupPolicy): void {
+  const field = 'spec.backup';
+  const { format, passwordSecret, checkPeriodMs, command, commandTimeoutMs } = policy;
+  if (!['', 'restic'].includes(format))
+    throw invalid(
+      field,
+      `--backup-format ${quoted(format)}: use restic, or leave it empty for tar`,
+    );
+  if (format === '' ? passwordSecret !== '' || checkPeriodMs !== 0 : passwordSecret === '')
+    throw invalid(field, 'restic needs --backup-password-secret, and tar has no password or check');
+  if (checkPeriodMs !== 0)
+    requireDuration(
+      field,
+      '--backup-check-every',
+      checkPeriodMs,
+      backupPeriodMsMin,
+      limits.durationMsMax,
+    );
+  if (command === '') return;
+  requireUnredacted('spec.backup.command', command);
+  if (command.length > commandLengthMax || command.includes('\0'))
+    throw invalid(field, `--backup-command: use at most ${commandLengthMax} characters of text`);
+  requireDuration(field, '--backup-command-timeout', commandTimeoutMs, 1_000, commandTimeoutMsMax);
+}
+
 function validateBackup({ periodMs, keep, directory, url }: VolumeBackupPolicy): void {
   const field = 'spec.backup';
   requireDuration(field, '--backup-every', periodMs, backupPeriodMsMin, limits.durationMsMax);
@@ -122,6 +150,7 @@ export function checkedVolumeSpec(spec: VolumeSpec | undefined): VolumeSpec {
     if (Object.keys(options).length > 0)
       throw invalid('spec.backup', '--backup-every cannot be combined with --opt');
     validateBackup(given.backup);
+    validateBackupMethod(given.backup);
   }
   if (given.storage !== undefined) {
     if (Object.keys(options).length > 0)

@@ -137,8 +137,8 @@ export class TinyS3 {
   #get(key: string, range: string | undefined, response: ServerResponse, cutAfter?: number): void {
     const object = this.objects.get(key);
     if (object === undefined) return refuse(response, 404, 'NoSuchKey');
-    const from = Number(/^bytes=(\d+)-$/.exec(range ?? '')?.[1] ?? 0);
-    const rest = object.subarray(from);
+    const [, from = '0', last = ''] = /^bytes=(\d+)-(\d*)$/.exec(range ?? '') ?? [];
+    const rest = object.subarray(Number(from), last === '' ? undefined : Number(last) + 1);
     response.writeHead(range === undefined ? 200 : 206, {
       'content-length': rest.length,
       etag: '"one"',

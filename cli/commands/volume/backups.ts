@@ -6,6 +6,7 @@ import type { CommandModule } from '../../command.ts';
 import { addListFlags } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';
 import type { ListOptions } from '../../output/list.ts';
+import { passwordFlag } from '../../volume/backup-flags.ts';
 import type { StoreOptions } from '../../volume/backup-flags.ts';
 
 interface Options extends ListOptions, StoreOptions {
@@ -32,15 +33,18 @@ export const command: CommandModule = {
       .option(
         '--secret <secret>',
         "secret containing the S3 credentials (default: the backup schedule's secret)",
-      );
+      )
+      .option(...passwordFlag);
     addListFlags(command, [
       'tsctl volume backups db',
       'tsctl volume backups --from host1:/srv/backups db',
       'tsctl volume backups --from s3://backups/shop --secret vault db',
+      'tsctl volume backups --from host1:/srv/backups --password-secret backup-key db',
     ]);
     command.action(async (ref: string, options: Options) => {
       const connection = await cli.connect();
-      const request = { ref, from: options.from ?? '', secret: options.secret ?? '' };
+      const { from = '', secret = '', passwordSecret = '' } = options;
+      const request = { ref, from, secret, passwordSecret };
       const { archives, warnings } = await connection.call(
         ControlService.listVolumeBackups,
         request,

@@ -86,7 +86,7 @@ function pretty(
   nodes: readonly Node[],
   nowMs: number,
 ): string {
-  const { id, spec, meta, search, lastBackup } = volume;
+  const { id, spec, meta, search, lastBackup, lastCheck } = volume;
   const hostnames = new Map(nodes.map((node) => [node.id, node.description?.hostname || node.id]));
   const pairs = (map: Readonly<Record<string, string>> = {}): string =>
     Object.entries(map)
@@ -109,8 +109,11 @@ function pretty(
     ['Move', moveText(volume, hostnames)],
     ['Old copies', describeCopies(volume, nodes).join(`\n${' '.repeat(labelWidth)}`)],
     ['Backups', scheduleText(spec?.backup, hostnames)],
+    ['Runs first', spec?.backup?.command ?? ''],
     ['Last backup', backup],
-    ['Backup error', lastBackup?.error ?? ''],
+    ['Backup error', [lastBackup?.error, lastBackup?.commandOutput].filter(Boolean).join(': ')],
+    ['Last check', lastCheck?.atMs ? new Date(lastCheck.atMs).toISOString() : ''],
+    ['Check error', lastCheck?.error ?? ''],
     ['Created at', new Date(meta?.createdAtMs ?? 0).toISOString()],
     ['Services', services.join(', ')],
   ];
@@ -163,8 +166,12 @@ function scheduleText(
   hostnames: ReadonlyMap<string, string>,
 ): string {
   if (policy === undefined) return '';
-  const { periodMs, keep, nodeId, directory, url, secret } = policy;
+  const { periodMs, keep, nodeId, directory, url, secret, passwordSecret, checkPeriodMs } = policy;
+  const checks =
+    checkPeriodMs === 0 ? 'never checked' : `checked every ${shortDuration(checkPeriodMs)}`;
+  const restic =
+    policy.format === '' ? '' : `; restic with the password in secret ${passwordSecret}, ${checks}`;
   const place = url === '' ? `${hostnames.get(nodeId) ?? nodeId}:${directory}` : url;
   const credentials = secret === '' ? '' : `, secret ${secret}`;
-  return `every ${shortDuration(periodMs)} to ${place}${credentials}, the newest ${keep} are kept`;
+  return `every ${shortDuration(periodMs)} to ${place}${credentials}, the newest ${keep} are kept${restic}`;
 }

@@ -5,6 +5,7 @@ import type { CommandModule } from '../../command.ts';
 import { readArchive } from '../../files/volume-file-io.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { isStoreUrl } from '#spec/backup-policy';
+import { passwordFlag } from '../../volume/backup-flags.ts';
 import type { StoreOptions } from '../../volume/backup-flags.ts';
 import { hostnamesOf, placeOf } from '../../volume/volumes.ts';
 
@@ -22,27 +23,35 @@ export const command: CommandModule = {
       .argument('<VOLUME>', 'name or ID of the volume')
       .argument(
         '<FILE>',
-        "tar archive (plain or compressed with gzip), '-' for standard input, NODE:/PATH, or s3://BUCKET/NAME.tar",
+        "tar archive (plain or compressed with gzip), '-' for standard input, NODE:/PATH, s3://BUCKET/NAME.tar, or a restic backup as 'tsctl volume backups' lists it",
       )
       .option(
         '--secret <secret>',
         "secret containing the S3 credentials (default: the backup schedule's secret)",
       )
+      .option(...passwordFlag)
       .option('--node <node>', 'node to restore the volume on');
     addExamples(command, [
       'tsctl volume restore db db.tar',
       'tsctl volume restore --node host2 db /srv/backups/db.tar.gz',
       'tsctl volume restore db "$(tsctl volume backups -q db | tail -n 1)"',
       'tsctl volume restore db host1:/srv/backups/db.tar',
+      'tsctl volume restore db host1:/srv/backups/db.restic@1a2b3c4d',
       'tsctl volume restore db s3://backups/shop/db-20260131T030000Z.tar',
     ]);
     command.action(async (ref: string, path: string, options: Options) => {
       const connection = await cli.connect();
-      const { node = '', secret = '' } = options;
+      const { node = '', secret = '', passwordSecret = '' } = options;
       // A local file may have such a name too, as all have on Windows.
       const isOnNode = parseNodePath(path) !== undefined && !existsSync(path);
       const url = isOnNode || isStoreUrl(path) ? path : '';
-      const header = RestoreVolumeHeader.create({ ref, nodeRef: node, url, secret });
+      const header = RestoreVolumeHeader.create({
+        ref,
+        nodeRef: node,
+        url,
+        secret,
+        passwordSecret,
+      });
       const answers = connection.exchange(
         ControlService.restoreVolume,
         requests(path, header),

@@ -10,18 +10,24 @@ import { endedBy, hostOf, namesText, well } from './verdict.ts';
 import type { Verdict, Verdicts } from './verdict.ts';
 
 /** `nodes`: those that a backup needs. */
-function backupFailed({ spec, lastBackup }: Volume, nodes: readonly Node[]): Verdict {
-  if (!lastBackup?.error) return { isUndecided: lastBackup === undefined };
+function backupFailed({ spec, lastBackup, lastCheck }: Volume, nodes: readonly Node[]): Verdict {
+  const failed = [lastBackup, lastCheck].find((one) => one?.error);
+  if (failed === undefined) return { isUndecided: lastBackup === undefined };
   const name = spec?.name ?? '';
   // After a node has returned, only the next attempt shows whether anything else is wrong.
   const mayBeCause = (node: Node): boolean =>
-    isDown(node) || (node.status?.changedAtMs ?? 0) > lastBackup.triedAtMs;
+    isDown(node) || (node.status?.changedAtMs ?? 0) > failed.triedAtMs;
+  const isCheck = failed === lastCheck;
   return {
     condition: {
       isCritical: true,
-      summary: `the backup of volume ${name} has failed`,
-      cause: lastBackup.error,
-      remedy: `check the destination in 'tsctl volume inspect ${name}'; the backup is tried again within 5 minutes`,
+      summary: isCheck
+        ? `the backups of volume ${name} have failed their check`
+        : `the backup of volume ${name} has failed`,
+      cause: failed.error,
+      remedy: isCheck
+        ? `repair the repository with restic, or start a new one with 'tsctl volume update --backup-to NODE:/PATH ${name}'; it is checked again within an hour`
+        : `check the destination in 'tsctl volume inspect ${name}'; the backup is tried again within 5 minutes`,
       isInhibited: nodes.some(mayBeCause),
     },
   };

@@ -116,6 +116,7 @@ export const specWithoutValues = (spec: ServiceSpec): ServiceSpec => ({
 const redactVolumeSpec = (spec: VolumeSpec): VolumeSpec => ({
   ...spec,
   options: mountOptions(spec.options),
+  backup: spec.backup && { ...spec.backup, command: spec.backup.command && redactedText },
 });
 
 /** The values stay JSON. */
@@ -160,6 +161,11 @@ export const withoutValues = {
   volume: (volume: Volume): Volume => ({
     ...volume,
     spec: volume.spec && redactVolumeSpec(volume.spec),
+    // A shell's errors quote the command.
+    lastBackup: volume.lastBackup && {
+      ...volume.lastBackup,
+      commandOutput: volume.lastBackup.commandOutput && redactedText,
+    },
   }),
   file: (file: Config): Config => ({ ...file, data: redactedBytes }),
 } as const;

@@ -84,7 +84,12 @@ export const standIns: { readonly [T in TableName]?: (object: TableTypes[T]) => 
       id,
       spec: VolumeSpec.create({
         name,
-        backup: spec?.backup && VolumeBackupPolicy.create({ secret: spec.backup.secret }),
+        backup:
+          spec?.backup &&
+          VolumeBackupPolicy.create({
+            secret: spec.backup.secret,
+            passwordSecret: spec.backup.passwordSecret,
+          }),
       }),
     }),
 };

@@ -17,8 +17,10 @@ import {
 import { hostOf, nameOf, refused, secretFor } from '../../volumes/data-requests.ts';
 import { objectStoreOf } from '../../volumes/index.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
+import { ResticBackups } from './restic-backups.ts';
 
 const timeoutMs = 60_000;
+const listedMax = 10_000;
 
 /** Backups outlive their volume, so with `from` its name is enough. */
 function volumeOrName(tx: ReadTransaction, { ref, from }: ListVolumeBackupsRequest): Volume {
@@ -75,6 +77,7 @@ export function volumeBackupHandlers(
   options: ControlOptions,
 ): Pick<ControlHandlers, 'listVolumeBackups'> {
   const { store, work, clock, confinement } = options;
+  const restic = new ResticBackups(options);
   return {
     async listVolumeBackups(request, { signal }) {
       await store.readBarrier(signal);
@@ -93,16 +96,27 @@ export function volumeBackupHandlers(
           'UNAVAILABLE',
           `node ${hostOf(source.node)} did not list the backups`,
         );
+      const files = answer.backupArchives.archives.map((one) => ({
+        ...one,
+        location: `${source.start}${printable(one.location)}`,
+      }));
+      const hasPassword = Boolean(request.passwordSecret || volume.spec?.backup?.passwordSecret);
+      const snapshots = hasPassword
+        ? await restic.list(volume, restic.find(volume, request.from, request), signal)
+        : [];
+      const hint =
+        !hasPassword && request.from !== '' && files.length === 0
+          ? ['backups in the format restic are listed only with --password-secret']
+          : [];
       return store.view((tx) => {
         const own = volume.id === '' ? undefined : ownerOfBackups(tx, volume);
-        const archives = answer.backupArchives.archives.map((one) => ({
-          ...one,
-          location: `${source.start}${printable(one.location)}`,
-          isOwn: one.owner === own,
-        }));
+        const archives = [...files, ...snapshots]
+          .map((one) => ({ ...one, isOwn: one.owner === own }))
+          .toSorted((a, b) => a.atMs - b.atMs)
+          .slice(-listedMax);
         return ListVolumeBackupsResponse.create({
           archives,
-          warnings: volumeBackupWarnings(tx, volume),
+          warnings: [...volumeBackupWarnings(tx, volume), ...hint],
         });
       });
     },

@@ -23,6 +23,8 @@ import {
 } from '../../volumes/index.ts';
 import { placeOnNode } from '../../volumes/backup-places.ts';
 import { diskObstacle } from '../../volumes/plan-operation.ts';
+import { parseSnapshotLocation } from '../../volumes/restic-repositories.ts';
+import { ResticBackups } from './restic-backups.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findVolume } from '../../objects/refs.ts';
@@ -59,6 +61,7 @@ async function* chunksAfterHeader(
 export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers {
   const { store, work, clock, log } = options;
   const transfers = new NodeTransfers(work, clock);
+  const restic = new ResticBackups(options);
   const restore = async (
     header: RestoreVolumeHeader,
     chunks: AsyncIterable<Uint8Array>,
@@ -68,11 +71,15 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       const found = findVolume(tx, header.ref);
       return { volume: found, node: restoreTarget(tx, found, header.nodeRef) };
     });
-    const file = store.view((tx) => placeOnNode(tx, header.url));
+    const snapshot = parseSnapshotLocation(header.url);
+    const repository = snapshot && restic.find(volume, snapshot.place, header, snapshot.volumeName);
+    // Of a tar archive.
+    const url = snapshot === undefined ? header.url : '';
+    const file = store.view((tx) => placeOnNode(tx, url));
     if (file !== undefined) options.confinement?.requireNodeFiles(volume);
     options.confinement?.requireRestore(
       volume,
-      header.url === '' || file !== undefined ? undefined : secretFor(volume, header),
+      url === '' || file !== undefined ? undefined : secretFor(volume, header),
       header.nodeRef === '' ? '' : node.id,
     );
     await untilConnected(work, clock, [node, file?.node ?? node]);
@@ -89,7 +96,9 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
       disk,
       mode: VolumeSendMode.ARCHIVE,
     });
-    if (header.url === '') await transfers.receive(node.id, request, signal, () => chunks);
+    if (snapshot && repository)
+      await restic.restore(node, repository, snapshot.id, request, signal);
+    else if (url === '') await transfers.receive(node.id, request, signal, () => chunks);
     else if (file !== undefined)
       await transfers.restore(file.node.id, file.path, node.id, request, signal);
     else {
@@ -135,6 +144,19 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
         const found = findVolume(tx, ref);
         return { volume: found, node: sourceOf(tx, found) };
       });
+      const prepare = async (): Promise<void> => {
+        if (!request.skipsCommand) await restic.runCommand(volume, signal);
+      };
+      if (request.format === 'restic')
+        return yield* restic.backUp(
+          volume,
+          node,
+          restic.find(volume, url, request),
+          prepare,
+          signal,
+        );
+      if (request.format !== '')
+        throw new ClusterError('INVALID_ARGUMENT', "the format must be 'restic', or empty for tar");
       options.confinement?.requireBackup(
         volume,
         url === '' ? undefined : secretFor(volume, request),
@@ -148,12 +170,14 @@ export function volumeDataHandlers(options: ControlOptions): VolumeDataHandlers 
         const target = store.view((tx) =>
           objectStoreOf(tx, secretFor(volume, request), place, key),
         );
+        await prepare();
         let storedBytes = 0;
         for await (storedBytes of transfers.upload(volume, target, 0, signal))
           yield VolumeChunk.create({ storedBytes });
         yield VolumeChunk.create({ storedBytes, storedUrl: `s3://${place.bucket}/${key}` });
         return;
       }
+      await prepare();
       const send = WorkSendVolume.create({
         volumeId,
         epoch,

@@ -12,7 +12,18 @@ import { attribute, located } from './extension.ts';
 import { plainName } from '../../service/settings/setting.ts';
 
 /** `shared` is read with the mounts. */
-export const volumeFields = ['backup-every', 'backup-keep', 'backup-to', 'backup-secret', 'shared'];
+export const volumeFields = [
+  'backup-every',
+  'backup-keep',
+  'backup-to',
+  'backup-secret',
+  'backup-format',
+  'backup-password-secret',
+  'backup-check-every',
+  'backup-command',
+  'backup-command-timeout',
+  'shared',
+];
 
 /** Whether it has any field for backups. */
 export function hasExtension({ [attribute]: given }: ComposeVolume): boolean {
@@ -20,10 +31,11 @@ export function hasExtension({ [attribute]: given }: ComposeVolume): boolean {
   return typeof given !== 'object' || Object.keys(given).join() !== 'shared';
 }
 
-/** As written: the name of a secret in the file or in the cluster. */
-export function backupSecretOf({ [attribute]: given }: ComposeVolume): string | undefined {
-  const secret = (given as Readonly<Record<string, unknown>> | null | undefined)?.['backup-secret'];
-  return typeof secret === 'string' ? secret : undefined;
+/** As written: the names of secrets in the file or in the cluster. */
+export function backupSecretsOf({ [attribute]: given }: ComposeVolume): readonly string[] {
+  const fields = given as Readonly<Record<string, unknown>> | null | undefined;
+  const names = [fields?.['backup-secret'], fields?.['backup-password-secret']];
+  return names.filter((name) => typeof name === 'string');
 }
 
 /** Undefined if the file leaves the schedule to be set manually. */
@@ -40,14 +52,20 @@ export function backupsOf(
     const options: BackupOptions = Object.fromEntries(
       [...given].map(([field, value]) => [optionKey(field), value.text()]),
     );
-    const { backupEvery, backupSecret = '' } = options;
+    const { backupEvery } = options;
     if (backupEvery === 'none')
       throw new UsageError(
         `backup-every: a deployment cannot disable backups: use 'tsctl volume update --backup-every none ${volume.name}'`,
       );
     const policy = backupPolicy(options, undefined, nameOf);
     // `vault` in the file is `shop_vault` in the cluster.
-    const secret = context.project.secrets?.[backupSecret]?.name;
-    return policy === undefined || secret === undefined ? policy : { ...policy, secret };
+    const named = (secret: string): string => context.project.secrets?.[secret]?.name ?? secret;
+    return (
+      policy && {
+        ...policy,
+        secret: named(policy.secret),
+        passwordSecret: named(policy.passwordSecret),
+      }
+    );
   });
 }

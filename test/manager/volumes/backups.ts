@@ -25,6 +25,11 @@ const backup = VolumeBackupPolicy.create({
 const spec = VolumeSpec.create({ name: 'db', backup });
 const volume = Volume.create({ id: 'v1', nodeId: 'n1', spec });
 
+const requests = { restic: fail, runCommand: fail };
+function fail(): never {
+  throw new Error('not needed for tar');
+}
+
 test('a volume without data or policy has no backups', (t) => {
   t.is(backupDueMs({ ...volume, nodeId: '' }), Infinity);
   t.is(backupDueMs({ ...volume, spec: VolumeSpec.create() }), Infinity);
@@ -51,7 +56,7 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   };
   const lead = (): VolumeBackups => {
     const basics = { store, clock, log: silentLogger, metrics: silentMetrics };
-    const loop = new VolumeBackups({ ...basics, random: seededRandom(1), transfers });
+    const loop = new VolumeBackups({ ...basics, random: seededRandom(1), transfers, requests });
     loop.start();
     return loop;
   };
@@ -116,7 +121,7 @@ for (const [storeVersion, keep] of [
     });
     await clock.resolve(stored, 1_000);
     const basics = { store, clock, log: silentLogger, metrics: silentMetrics };
-    new VolumeBackups({ ...basics, random: seededRandom(1), transfers }).start();
+    new VolumeBackups({ ...basics, random: seededRandom(1), transfers, requests }).start();
     await clock.advance(1_000);
     t.like(asked[0], { replacedAtMs: 5, spec: { backup: { keep } } });
   });

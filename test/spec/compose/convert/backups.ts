@@ -38,6 +38,24 @@ test("a volume's x-tessera sets its backup schedule", (t) => {
   t.is(backupOf(convert(undefined)), undefined);
 });
 
+test('x-tessera chooses restic and a command', (t) => {
+  const restic = { ...schedule, 'backup-format': 'restic', 'backup-password-secret': 'key' };
+  const own = { key: { name: 'shop_key', external: true } };
+  t.like(convert({ ...restic, 'backup-command': 'sync' }, {}, own).spec.volumes[0]?.backup, {
+    format: 'restic',
+    passwordSecret: 'shop_key',
+    checkPeriodMs: 604_800_000,
+    command: 'sync',
+    commandTimeoutMs: 3_600_000,
+  });
+  t.throws(() => convert({ ...schedule, 'backup-format': 'restic' }), {
+    message: /need .*backup-password-secret/,
+  });
+  t.throws(() => convert({ ...schedule, 'backup-password-secret': 'key' }), {
+    message: /tar archives are neither encrypted/,
+  });
+});
+
 test('the backup secret belongs to the stack', (t) => {
   const secrets = { vault: { name: 'shop_vault' }, other: { name: 'shop_other' } };
   const service = { image: 'db:1', command: null, entrypoint: null };
@@ -58,7 +76,7 @@ test('a schedule that has no effect causes a warning', (t) => {
 
 test('errors in x-tessera name the volume', (t) => {
   const refused = (given: unknown): string => t.throws(() => convert(given))?.message ?? '';
-  t.regex(refused({ every: '1h' }), /^volumes\.db\.x-tessera: unknown field 'every': use backup-/);
+  t.regex(refused({ every: '1h' }), /^volumes\.db\.x-tessera: unknown field 'every'/);
   t.regex(refused({ 'backup-every': '1h' }), /^volumes\.db\.x-tessera: backups need both --backup/);
   t.regex(
     refused({ 'backup-every': 'none' }),
