@@ -157,13 +157,10 @@ test.serial('long: damage fails the check and the restore, which changes nothing
 test.serial('long: a file that cannot be read fails the backup', async (t) => {
   const host = new Backups(t);
   const files = await host.create(undefined);
-  sh(files, 'for name in a b c d e f g h; do head -c 20M /dev/urandom >$name; done; echo >z');
-  // restic exits with 3, after it has saved a snapshot without the file.
-  host.files = async (call, body) => {
-    if (call.name.startsWith('data/')) rmSync(join(files, 'z'), { force: true });
-    return host.stored(call, body);
-  };
-  await t.throwsAsync(host.backUp(1), { message: /\/data\/z/ });
+  // The path is too long for restic, which saves a snapshot without the file and exits with 3.
+  sh(files, 'echo one >file; mkdir -p deep/$(printf "%0200d/" $(seq 25))');
+  t.teardown(() => void sh(files, 'rm -r deep'));
+  await t.throwsAsync(host.backUp(1), { message: /^the backup failed: .*\/data\/deep/ });
   t.deepEqual(await host.days(), []);
 });
 
