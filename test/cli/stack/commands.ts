@@ -289,7 +289,7 @@ test('history, diff and rollback use the revisions', async (t) => {
   const back = await tsctl(daemon, ['stack', 'rollback', '--to', '1', 'shop']);
   t.is(back.code, 0, back.err);
   const request = daemon.requests.find(({ path }) => path.endsWith('RollbackStack'))?.request;
-  t.deepEqual(request, { ref: 'shop', toRevision: 1, revision: undefined });
+  t.deepEqual(request, { ref: 'shop', toRevision: 1, revision: undefined, restoresData: false });
 });
 
 test('logs of several services are merged by time', async (t) => {
