@@ -41,7 +41,7 @@ export const command: CommandModule = {
       'tsctl volume backup db - | ssh vault "cat >db.tar"',
       'tsctl volume backup --secret s3-credentials db s3://backups/shop',
       'tsctl volume backup --restic db',
-      'tsctl volume backup --restic --password-secret backup-key db host1:/srv/backups',
+      'tsctl volume backup --restic --password-secret key db host1:/srv/backups',
     ]);
     command.action(async (ref: string, path: string | undefined, options: Options) => {
       try {

@@ -47,8 +47,8 @@ export const command: CommandModule = {
     command.option('-d, --detach', 'exit immediately instead of waiting for the new size');
     addExamples(command, [
       'tsctl volume update --backup-every 24h --backup-to host1:/srv/backups db',
-      'tsctl volume update --backup-format restic --backup-password-secret backup-key db',
-      "tsctl volume update --backup-command 'pg_dumpall -U postgres -f $PGDATA/dump.sql' db",
+      'tsctl volume update --backup-format restic --backup-password-secret key db',
+      "tsctl volume update --backup-command 'pg_dumpall -f $PGDATA/dump.sql' db",
       'tsctl volume update --backup-every none db',
       'tsctl volume update --size 40G db',
       'tsctl volume update --standby-every 10s db',
