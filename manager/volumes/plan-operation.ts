@@ -46,7 +46,9 @@ export function diskObstacle(
   { filesystem }: Pick<VolumeDisk, 'filesystem'>,
   neededBytes: number,
 ): string | undefined {
-  const { hostname = node.id, volumeReport: report } = node.description ?? {};
+  const { hostname = node.id, volumeReport: report, storeVersion = 0 } = node.description ?? {};
+  // A busy node may fail to list its volumes in time. It refuses by itself what it cannot do.
+  if (report === undefined && storeVersion >= 7) return undefined;
   if (report?.filesystems.includes(filesystem) !== true)
     return `node ${hostname} cannot have volumes with a size: ${report?.unsupported[filesystem] ?? 'update its tesserad'}`;
   if (neededBytes <= report.freeBytes) return undefined;
