@@ -1,6 +1,7 @@
 /** Volumes with a size, through tsctl and complete daemons with simulated disks. */
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
+import { ClusterError } from '#lib';
 import type { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
 import { poll } from '#test/_support/poll';
 import { SimulatedLab } from '#test/_support/simulated-lab';
@@ -64,10 +65,11 @@ test('a folder gets a size, grows, never shrinks, and stays if its node has no r
     /is a folder.*--size/.test(await refusal('volume snapshot ls db')),
   );
   t.regex(await refusal('volume update --size 2T db'), /host1 can spare 1TiB/);
-  // The node's report is out of date.
-  disks.diskBytes = 0;
+  // Only the node finds out: a smaller disk would get into its next report, at any time.
+  const convert = disks.sized.convert.bind(disks.sized);
+  disks.sized.convert = () => Promise.reject(new ClusterError('DISK_FULL', 'no room'));
   t.regex(await refusal('volume update --size 1G db'), /db is unchanged.*--size none db/);
-  disks.diskBytes = 2 ** 40;
+  disks.sized.convert = convert;
   await tsctl('volume update --size 1G db');
   await lab.awaitRunning('db', 1);
   await tsctl('volume update --size 2G db');
