@@ -56,7 +56,10 @@ export class DiskWatcher {
 
   /** Watches the disks that an earlier process has mounted. */
   async start(): Promise<void> {
-    const root = await realpath(this.#directory).catch(() => undefined);
+    const root = await realpath(this.#directory).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT')
+        this.#log.error('the space of mounted volumes is not watched', { err: messageOf(error) });
+    });
     for (const point of mountPoints())
       if (point.endsWith(mountSuffix) && dirname(dirname(point)) === root)
         this.#watch(join(this.#directory, basename(dirname(point)), basename(point, mountSuffix)));
