@@ -7,6 +7,7 @@ export const releases = [
   '9cc264ea3bfef1f62e44474d4347e37dd9848d9b',
   '2e1eb0f6b6f9ee57cb79d9dfcc098629fc5e1c36',
   '066f761a1e97b450f2f9e18a0e1900b76b95abb3',
+  '4e3471376fcfd5e68316763e5df7c35016a19274',
 ] as const;
 
 const fetchDeadlineMs = 60_000;

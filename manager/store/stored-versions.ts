@@ -5,7 +5,7 @@
  */
 
 /** The highest version that this build supports. Increment it with the first addition after a release. */
-export const storeVersion = 7;
+export const storeVersion = 8;
 
 /** Set by users: rejected below this cluster version. */
 export const neededVersions: Readonly<Record<string, number>> = {
