@@ -25,6 +25,9 @@ const depends = [
   'iputils-ping',
   // Without a version, so that a host with an older one can still run everything but routes.
   'haproxy',
+  // For floating addresses. Debian's own unit of keepalived does nothing without a configuration.
+  'keepalived',
+  'iputils-arping',
   // groupadd, for postinst.
   'passwd',
   'libatomic1',
