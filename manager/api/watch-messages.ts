@@ -56,6 +56,7 @@ function shownObject(
     case 'alert':
       return isDetailed ? { kind: 'alert', alert: object as Alert } : undefined;
     case 'cluster':
+    case 'floatingAddress':
     case 'revision':
     case 'stack':
     case 'stackRevision':

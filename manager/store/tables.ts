@@ -9,6 +9,7 @@ import {
   Config,
   Credential,
   CredentialKind,
+  FloatingAddress,
   Issuer,
   Network,
   Node,
@@ -111,6 +112,7 @@ export const tables = {
   volume: table(Volume, {
     nameOf: ({ spec, isRemoving }) => (isRemoving ? '' : (spec?.name ?? '')),
   }),
+  floatingAddress: table(FloatingAddress, { nameOf: ({ spec }) => spec?.address ?? '' }),
   stack: table(Stack, { nameOf: ({ name }) => name }),
   stackRevision: table(StackRevision, {
     indexes: {

@@ -24,6 +24,19 @@ export const CredentialKindNames: Readonly<Record<number, string>> = {
 };
 
 
+export const AddressProvider = {
+  LAN: 0,
+  HETZNER: 1,
+  HOOK: 2,
+} as const;
+export type AddressProvider = (typeof AddressProvider)[keyof typeof AddressProvider];
+export const AddressProviderNames: Readonly<Record<number, string>> = {
+  0: 'LAN',
+  1: 'HETZNER',
+  2: 'HOOK',
+};
+
+
 export const AlertState = {
   PENDING: 0,
   FIRING: 1,
@@ -2886,6 +2899,768 @@ export const ExchangeTokenResponse: MessageCodec<ExchangeTokenResponse> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ExchangeTokenResponse.read(r, r.len);
+  },
+};
+
+export interface FloatingAddress {
+  readonly id: string;
+  readonly meta?: Meta | undefined;
+  readonly spec?: FloatingAddressSpec | undefined;
+  readonly routerId: number;
+  readonly members: readonly AddressMember[];
+  readonly move?: AddressMove | undefined;
+  readonly holderNodeId: string;
+  readonly holderMachine: string;
+  readonly error: string;
+}
+export const FloatingAddress: MessageCodec<FloatingAddress> = {
+  typeName: 'tessera.v1.FloatingAddress',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'meta', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => Meta as MessageCodec<never> },
+    { name: 'spec', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => FloatingAddressSpec as MessageCodec<never> },
+    { name: 'routerId', number: 4, type: 'uint32', shape: 'one' },
+    { name: 'members', number: 5, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressMember as MessageCodec<never> },
+    { name: 'move', number: 6, type: 'object', shape: 'one', message: (): MessageCodec<never> => AddressMove as MessageCodec<never> },
+    { name: 'holderNodeId', number: 7, type: 'string', shape: 'one' },
+    { name: 'holderMachine', number: 8, type: 'string', shape: 'one' },
+    { name: 'error', number: 9, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { id: '', routerId: 0, members: [], holderNodeId: '', holderMachine: '', error: '', ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.meta !== undefined) Meta.write(m.meta, w.uint32(18).fork()).ldelim();
+    if (m.spec !== undefined) FloatingAddressSpec.write(m.spec, w.uint32(26).fork()).ldelim();
+    if (m.routerId !== 0) w.uint32(32).uint32(m.routerId);
+    for (const v of m.members) AddressMember.write(v, w.uint32(42).fork()).ldelim();
+    if (m.move !== undefined) AddressMove.write(m.move, w.uint32(50).fork()).ldelim();
+    if (m.holderNodeId !== '') w.uint32(58).string(m.holderNodeId);
+    if (m.holderMachine !== '') w.uint32(66).string(m.holderMachine);
+    if (m.error !== '') w.uint32(74).string(m.error);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(FloatingAddress.write, m);
+  },
+  read(r, end) {
+    const m = FloatingAddress.create() as Mutable<FloatingAddress>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.meta = Meta.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.spec = FloatingAddressSpec.read(r, r.uint32() + r.pos);
+          break;
+        case 4:
+          m.routerId = r.uint32();
+          break;
+        case 5:
+          m.members.push(AddressMember.read(r, r.uint32() + r.pos));
+          break;
+        case 6:
+          m.move = AddressMove.read(r, r.uint32() + r.pos);
+          break;
+        case 7:
+          m.holderNodeId = r.string();
+          break;
+        case 8:
+          m.holderMachine = r.string();
+          break;
+        case 9:
+          m.error = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as FloatingAddress;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return FloatingAddress.read(r, r.len);
+  },
+};
+
+export interface FloatingAddressSpec {
+  readonly address: string;
+  readonly provider: AddressProvider;
+  readonly secret: string;
+  readonly url: string;
+}
+export const FloatingAddressSpec: MessageCodec<FloatingAddressSpec> = {
+  typeName: 'tessera.v1.FloatingAddressSpec',
+  fields: [
+    { name: 'address', number: 1, type: 'string', shape: 'one' },
+    { name: 'provider', number: 2, type: 'object', shape: 'one', names: AddressProviderNames },
+    { name: 'secret', number: 3, type: 'string', shape: 'one' },
+    { name: 'url', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { address: '', provider: 0, secret: '', url: '', ...init };
+  },
+  write(m, w) {
+    if (m.address !== '') w.uint32(10).string(m.address);
+    if (m.provider !== 0) w.uint32(16).int32(m.provider);
+    if (m.secret !== '') w.uint32(26).string(m.secret);
+    if (m.url !== '') w.uint32(34).string(m.url);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(FloatingAddressSpec.write, m);
+  },
+  read(r, end) {
+    const m = FloatingAddressSpec.create() as Mutable<FloatingAddressSpec>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = r.string();
+          break;
+        case 2:
+          m.provider = r.int32() as AddressProvider;
+          break;
+        case 3:
+          m.secret = r.string();
+          break;
+        case 4:
+          m.url = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as FloatingAddressSpec;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return FloatingAddressSpec.read(r, r.len);
+  },
+};
+
+export interface AddressMember {
+  readonly nodeId: string;
+  readonly localAddress: string;
+}
+export const AddressMember: MessageCodec<AddressMember> = {
+  typeName: 'tessera.v1.AddressMember',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'localAddress', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeId: '', localAddress: '', ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    if (m.localAddress !== '') w.uint32(18).string(m.localAddress);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressMember.write, m);
+  },
+  read(r, end) {
+    const m = AddressMember.create() as Mutable<AddressMember>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.localAddress = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressMember;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressMember.read(r, r.len);
+  },
+};
+
+export interface AddressMove {
+  readonly nodeId: string;
+  readonly startedAtMs: number;
+}
+export const AddressMove: MessageCodec<AddressMove> = {
+  typeName: 'tessera.v1.AddressMove',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'startedAtMs', number: 2, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeId: '', startedAtMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    if (m.startedAtMs !== 0) w.uint32(16).uint64(safe(m.startedAtMs, 'startedAtMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressMove.write, m);
+  },
+  read(r, end) {
+    const m = AddressMove.create() as Mutable<AddressMove>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.startedAtMs = toSafe(r.uint64(), 'startedAtMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressMove;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressMove.read(r, r.len);
+  },
+};
+
+export interface AddressPlan {
+  readonly address: string;
+  readonly routerId: number;
+  readonly members: readonly AddressMember[];
+  readonly excludedNodeIds: readonly string[];
+  readonly wantedNodeId: string;
+  readonly needsProxy: boolean;
+}
+export const AddressPlan: MessageCodec<AddressPlan> = {
+  typeName: 'tessera.v1.AddressPlan',
+  fields: [
+    { name: 'address', number: 1, type: 'string', shape: 'one' },
+    { name: 'routerId', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'members', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressMember as MessageCodec<never> },
+    { name: 'excludedNodeIds', number: 4, type: 'string', shape: 'list' },
+    { name: 'wantedNodeId', number: 5, type: 'string', shape: 'one' },
+    { name: 'needsProxy', number: 6, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { address: '', routerId: 0, members: [], excludedNodeIds: [], wantedNodeId: '', needsProxy: false, ...init };
+  },
+  write(m, w) {
+    if (m.address !== '') w.uint32(10).string(m.address);
+    if (m.routerId !== 0) w.uint32(16).uint32(m.routerId);
+    for (const v of m.members) AddressMember.write(v, w.uint32(26).fork()).ldelim();
+    for (const v of m.excludedNodeIds) w.uint32(34).string(v);
+    if (m.wantedNodeId !== '') w.uint32(42).string(m.wantedNodeId);
+    if (m.needsProxy !== false) w.uint32(48).bool(m.needsProxy);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressPlan.write, m);
+  },
+  read(r, end) {
+    const m = AddressPlan.create() as Mutable<AddressPlan>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = r.string();
+          break;
+        case 2:
+          m.routerId = r.uint32();
+          break;
+        case 3:
+          m.members.push(AddressMember.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.excludedNodeIds.push(r.string());
+          break;
+        case 5:
+          m.wantedNodeId = r.string();
+          break;
+        case 6:
+          m.needsProxy = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressPlan;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressPlan.read(r, r.len);
+  },
+};
+
+export interface WorkProbeAddress {
+  readonly address: string;
+  readonly isLan: boolean;
+}
+export const WorkProbeAddress: MessageCodec<WorkProbeAddress> = {
+  typeName: 'tessera.v1.WorkProbeAddress',
+  fields: [
+    { name: 'address', number: 1, type: 'string', shape: 'one' },
+    { name: 'isLan', number: 2, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { address: '', isLan: false, ...init };
+  },
+  write(m, w) {
+    if (m.address !== '') w.uint32(10).string(m.address);
+    if (m.isLan !== false) w.uint32(16).bool(m.isLan);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkProbeAddress.write, m);
+  },
+  read(r, end) {
+    const m = WorkProbeAddress.create() as Mutable<WorkProbeAddress>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = r.string();
+          break;
+        case 2:
+          m.isLan = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkProbeAddress;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkProbeAddress.read(r, r.len);
+  },
+};
+
+export interface AddressProbe {
+  readonly localAddress: string;
+  readonly obstacle: string;
+  readonly machineId: string;
+  readonly usedBy: string;
+}
+export const AddressProbe: MessageCodec<AddressProbe> = {
+  typeName: 'tessera.v1.AddressProbe',
+  fields: [
+    { name: 'localAddress', number: 1, type: 'string', shape: 'one' },
+    { name: 'obstacle', number: 2, type: 'string', shape: 'one' },
+    { name: 'machineId', number: 3, type: 'string', shape: 'one' },
+    { name: 'usedBy', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { localAddress: '', obstacle: '', machineId: '', usedBy: '', ...init };
+  },
+  write(m, w) {
+    if (m.localAddress !== '') w.uint32(10).string(m.localAddress);
+    if (m.obstacle !== '') w.uint32(18).string(m.obstacle);
+    if (m.machineId !== '') w.uint32(26).string(m.machineId);
+    if (m.usedBy !== '') w.uint32(34).string(m.usedBy);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressProbe.write, m);
+  },
+  read(r, end) {
+    const m = AddressProbe.create() as Mutable<AddressProbe>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.localAddress = r.string();
+          break;
+        case 2:
+          m.obstacle = r.string();
+          break;
+        case 3:
+          m.machineId = r.string();
+          break;
+        case 4:
+          m.usedBy = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressProbe;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressProbe.read(r, r.len);
+  },
+};
+
+export interface AddressStatus {
+  readonly address?: FloatingAddress | undefined;
+  readonly holders: readonly string[];
+  readonly nodes: readonly AddressNodeStatus[];
+  readonly problem: string;
+}
+export const AddressStatus: MessageCodec<AddressStatus> = {
+  typeName: 'tessera.v1.AddressStatus',
+  fields: [
+    { name: 'address', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => FloatingAddress as MessageCodec<never> },
+    { name: 'holders', number: 2, type: 'string', shape: 'list' },
+    { name: 'nodes', number: 3, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressNodeStatus as MessageCodec<never> },
+    { name: 'problem', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { holders: [], nodes: [], problem: '', ...init };
+  },
+  write(m, w) {
+    if (m.address !== undefined) FloatingAddress.write(m.address, w.uint32(10).fork()).ldelim();
+    for (const v of m.holders) w.uint32(18).string(v);
+    for (const v of m.nodes) AddressNodeStatus.write(v, w.uint32(26).fork()).ldelim();
+    if (m.problem !== '') w.uint32(34).string(m.problem);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressStatus.write, m);
+  },
+  read(r, end) {
+    const m = AddressStatus.create() as Mutable<AddressStatus>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = FloatingAddress.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.holders.push(r.string());
+          break;
+        case 3:
+          m.nodes.push(AddressNodeStatus.read(r, r.uint32() + r.pos));
+          break;
+        case 4:
+          m.problem = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressStatus;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressStatus.read(r, r.len);
+  },
+};
+
+export interface AddressNodeStatus {
+  readonly nodeId: string;
+  readonly hostname: string;
+  readonly isHolder: boolean;
+  readonly obstacle: string;
+}
+export const AddressNodeStatus: MessageCodec<AddressNodeStatus> = {
+  typeName: 'tessera.v1.AddressNodeStatus',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'hostname', number: 2, type: 'string', shape: 'one' },
+    { name: 'isHolder', number: 3, type: 'bool', shape: 'one' },
+    { name: 'obstacle', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeId: '', hostname: '', isHolder: false, obstacle: '', ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    if (m.hostname !== '') w.uint32(18).string(m.hostname);
+    if (m.isHolder !== false) w.uint32(24).bool(m.isHolder);
+    if (m.obstacle !== '') w.uint32(34).string(m.obstacle);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressNodeStatus.write, m);
+  },
+  read(r, end) {
+    const m = AddressNodeStatus.create() as Mutable<AddressNodeStatus>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.hostname = r.string();
+          break;
+        case 3:
+          m.isHolder = r.bool();
+          break;
+        case 4:
+          m.obstacle = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressNodeStatus;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressNodeStatus.read(r, r.len);
+  },
+};
+
+export interface CreateAddressRequest {
+  readonly spec?: FloatingAddressSpec | undefined;
+}
+export const CreateAddressRequest: MessageCodec<CreateAddressRequest> = {
+  typeName: 'tessera.v1.CreateAddressRequest',
+  fields: [
+    { name: 'spec', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => FloatingAddressSpec as MessageCodec<never> },
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    if (m.spec !== undefined) FloatingAddressSpec.write(m.spec, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateAddressRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateAddressRequest.create() as Mutable<CreateAddressRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.spec = FloatingAddressSpec.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateAddressRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateAddressRequest.read(r, r.len);
+  },
+};
+
+export interface ListAddressesRequest {
+}
+export const ListAddressesRequest: MessageCodec<ListAddressesRequest> = {
+  typeName: 'tessera.v1.ListAddressesRequest',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAddressesRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListAddressesRequest.create() as Mutable<ListAddressesRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAddressesRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAddressesRequest.read(r, r.len);
+  },
+};
+
+export interface ListAddressesResponse {
+  readonly addresses: readonly AddressStatus[];
+}
+export const ListAddressesResponse: MessageCodec<ListAddressesResponse> = {
+  typeName: 'tessera.v1.ListAddressesResponse',
+  fields: [
+    { name: 'addresses', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressStatus as MessageCodec<never> },
+  ],
+  create(init) {
+    return { addresses: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.addresses) AddressStatus.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListAddressesResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListAddressesResponse.create() as Mutable<ListAddressesResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.addresses.push(AddressStatus.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListAddressesResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListAddressesResponse.read(r, r.len);
+  },
+};
+
+export interface MoveAddressRequest {
+  readonly address: string;
+  readonly node: string;
+}
+export const MoveAddressRequest: MessageCodec<MoveAddressRequest> = {
+  typeName: 'tessera.v1.MoveAddressRequest',
+  fields: [
+    { name: 'address', number: 1, type: 'string', shape: 'one' },
+    { name: 'node', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { address: '', node: '', ...init };
+  },
+  write(m, w) {
+    if (m.address !== '') w.uint32(10).string(m.address);
+    if (m.node !== '') w.uint32(18).string(m.node);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MoveAddressRequest.write, m);
+  },
+  read(r, end) {
+    const m = MoveAddressRequest.create() as Mutable<MoveAddressRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = r.string();
+          break;
+        case 2:
+          m.node = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MoveAddressRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MoveAddressRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveAddressRequest {
+  readonly address: string;
+}
+export const RemoveAddressRequest: MessageCodec<RemoveAddressRequest> = {
+  typeName: 'tessera.v1.RemoveAddressRequest',
+  fields: [
+    { name: 'address', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { address: '', ...init };
+  },
+  write(m, w) {
+    if (m.address !== '') w.uint32(10).string(m.address);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveAddressRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveAddressRequest.create() as Mutable<RemoveAddressRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveAddressRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveAddressRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveAddressResponse {
+}
+export const RemoveAddressResponse: MessageCodec<RemoveAddressResponse> = {
+  typeName: 'tessera.v1.RemoveAddressResponse',
+  fields: [
+  ],
+  create(init) {
+    return { ...init };
+  },
+  write(m, w) {
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveAddressResponse.write, m);
+  },
+  read(r, end) {
+    const m = RemoveAddressResponse.create() as Mutable<RemoveAddressResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveAddressResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveAddressResponse.read(r, r.len);
   },
 };
 
@@ -23376,6 +24151,7 @@ export interface NodeDescription {
   readonly volumes: readonly string[];
   readonly certificateRoot: string;
   readonly problems: readonly HostProblem[];
+  readonly floatingAddresses: readonly AddressReport[];
   readonly allowsPrivileged: boolean;
   readonly allowedDevices: readonly string[];
   readonly storeVersion: number;
@@ -23402,6 +24178,7 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     { name: 'volumes', number: 14, type: 'string', shape: 'list' },
     { name: 'certificateRoot', number: 30, type: 'string', shape: 'one' },
     { name: 'problems', number: 15, type: 'object', shape: 'list', message: (): MessageCodec<never> => HostProblem as MessageCodec<never> },
+    { name: 'floatingAddresses', number: 435, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressReport as MessageCodec<never> },
     { name: 'allowsPrivileged', number: 50, type: 'bool', shape: 'one' },
     { name: 'allowedDevices', number: 51, type: 'string', shape: 'list' },
     { name: 'storeVersion', number: 60, type: 'uint32', shape: 'one' },
@@ -23410,7 +24187,7 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     { name: 'volumeReport', number: 90, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeReport as MessageCodec<never> },
   ],
   create(init) {
-    return { hostname: '', tesseraVersion: '', runtimeName: '', runtimeVersion: '', kernelVersion: '', operatingSystem: '', engineLabels: {}, dataPathAddress: '', routes: [], tunnelKeys: [], isIpv6Off: false, volumes: [], certificateRoot: '', problems: [], allowsPrivileged: false, allowedDevices: [], storeVersion: 0, upgradeMethod: 0, pressures: [], ...init };
+    return { hostname: '', tesseraVersion: '', runtimeName: '', runtimeVersion: '', kernelVersion: '', operatingSystem: '', engineLabels: {}, dataPathAddress: '', routes: [], tunnelKeys: [], isIpv6Off: false, volumes: [], certificateRoot: '', problems: [], floatingAddresses: [], allowsPrivileged: false, allowedDevices: [], storeVersion: 0, upgradeMethod: 0, pressures: [], ...init };
   },
   write(m, w) {
     if (m.hostname !== '') w.uint32(10).string(m.hostname);
@@ -23434,6 +24211,7 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     for (const v of m.volumes) w.uint32(114).string(v);
     if (m.certificateRoot !== '') w.uint32(242).string(m.certificateRoot);
     for (const v of m.problems) HostProblem.write(v, w.uint32(122).fork()).ldelim();
+    for (const v of m.floatingAddresses) AddressReport.write(v, w.uint32(3482).fork()).ldelim();
     if (m.allowsPrivileged !== false) w.uint32(400).bool(m.allowsPrivileged);
     for (const v of m.allowedDevices) w.uint32(410).string(v);
     if (m.storeVersion !== 0) w.uint32(480).uint32(m.storeVersion);
@@ -23500,6 +24278,9 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
         case 15:
           m.problems.push(HostProblem.read(r, r.uint32() + r.pos));
           break;
+        case 435:
+          m.floatingAddresses.push(AddressReport.read(r, r.uint32() + r.pos));
+          break;
         case 50:
           m.allowsPrivileged = r.bool();
           break;
@@ -23527,6 +24308,76 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return NodeDescription.read(r, r.len);
+  },
+};
+
+export interface AddressReport {
+  readonly address: string;
+  readonly localAddress: string;
+  readonly obstacle: string;
+  readonly isHeld: boolean;
+  readonly isProxyUp: boolean;
+  readonly machineId: string;
+}
+export const AddressReport: MessageCodec<AddressReport> = {
+  typeName: 'tessera.v1.AddressReport',
+  fields: [
+    { name: 'address', number: 1, type: 'string', shape: 'one' },
+    { name: 'localAddress', number: 2, type: 'string', shape: 'one' },
+    { name: 'obstacle', number: 3, type: 'string', shape: 'one' },
+    { name: 'isHeld', number: 4, type: 'bool', shape: 'one' },
+    { name: 'isProxyUp', number: 5, type: 'bool', shape: 'one' },
+    { name: 'machineId', number: 6, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { address: '', localAddress: '', obstacle: '', isHeld: false, isProxyUp: false, machineId: '', ...init };
+  },
+  write(m, w) {
+    if (m.address !== '') w.uint32(10).string(m.address);
+    if (m.localAddress !== '') w.uint32(18).string(m.localAddress);
+    if (m.obstacle !== '') w.uint32(26).string(m.obstacle);
+    if (m.isHeld !== false) w.uint32(32).bool(m.isHeld);
+    if (m.isProxyUp !== false) w.uint32(40).bool(m.isProxyUp);
+    if (m.machineId !== '') w.uint32(50).string(m.machineId);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(AddressReport.write, m);
+  },
+  read(r, end) {
+    const m = AddressReport.create() as Mutable<AddressReport>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.address = r.string();
+          break;
+        case 2:
+          m.localAddress = r.string();
+          break;
+        case 3:
+          m.obstacle = r.string();
+          break;
+        case 4:
+          m.isHeld = r.bool();
+          break;
+        case 5:
+          m.isProxyUp = r.bool();
+          break;
+        case 6:
+          m.machineId = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as AddressReport;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return AddressReport.read(r, r.len);
   },
 };
 
@@ -39288,6 +40139,7 @@ export interface StoreAction {
     | { readonly kind: 'config'; readonly config: Config }
     | { readonly kind: 'revision'; readonly revision: Revision }
     | { readonly kind: 'volume'; readonly volume: Volume }
+    | { readonly kind: 'floatingAddress'; readonly floatingAddress: FloatingAddress }
     | { readonly kind: 'stack'; readonly stack: Stack }
     | { readonly kind: 'stackRevision'; readonly stackRevision: StackRevision }
     | { readonly kind: 'auditRecord'; readonly auditRecord: AuditRecord }
@@ -39316,6 +40168,7 @@ export const StoreAction: MessageCodec<StoreAction> = {
     { name: 'config', number: 9, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Config as MessageCodec<never> },
     { name: 'revision', number: 10, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Revision as MessageCodec<never> },
     { name: 'volume', number: 90, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+    { name: 'floatingAddress', number: 435, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => FloatingAddress as MessageCodec<never> },
     { name: 'stack', number: 100, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
     { name: 'stackRevision', number: 101, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => StackRevision as MessageCodec<never> },
     { name: 'auditRecord', number: 120, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AuditRecord as MessageCodec<never> },
@@ -39368,6 +40221,9 @@ export const StoreAction: MessageCodec<StoreAction> = {
         break;
       case 'volume':
         Volume.write(m.target.volume, w.uint32(722).fork()).ldelim();
+        break;
+      case 'floatingAddress':
+        FloatingAddress.write(m.target.floatingAddress, w.uint32(3482).fork()).ldelim();
         break;
       case 'stack':
         Stack.write(m.target.stack, w.uint32(802).fork()).ldelim();
@@ -39450,6 +40306,9 @@ export const StoreAction: MessageCodec<StoreAction> = {
           break;
         case 90:
           m.target = { kind: 'volume', volume: Volume.read(r, r.uint32() + r.pos) };
+          break;
+        case 435:
+          m.target = { kind: 'floatingAddress', floatingAddress: FloatingAddress.read(r, r.uint32() + r.pos) };
           break;
         case 100:
           m.target = { kind: 'stack', stack: Stack.read(r, r.uint32() + r.pos) };
@@ -39560,6 +40419,7 @@ export interface SnapshotRecord {
     | { readonly kind: 'config'; readonly config: Config }
     | { readonly kind: 'revision'; readonly revision: Revision }
     | { readonly kind: 'volume'; readonly volume: Volume }
+    | { readonly kind: 'floatingAddress'; readonly floatingAddress: FloatingAddress }
     | { readonly kind: 'stack'; readonly stack: Stack }
     | { readonly kind: 'stackRevision'; readonly stackRevision: StackRevision }
     | { readonly kind: 'auditRecord'; readonly auditRecord: AuditRecord }
@@ -39588,6 +40448,7 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
     { name: 'config', number: 9, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Config as MessageCodec<never> },
     { name: 'revision', number: 10, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Revision as MessageCodec<never> },
     { name: 'volume', number: 90, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Volume as MessageCodec<never> },
+    { name: 'floatingAddress', number: 435, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => FloatingAddress as MessageCodec<never> },
     { name: 'stack', number: 100, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Stack as MessageCodec<never> },
     { name: 'stackRevision', number: 101, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => StackRevision as MessageCodec<never> },
     { name: 'auditRecord', number: 120, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AuditRecord as MessageCodec<never> },
@@ -39636,6 +40497,9 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
         break;
       case 'volume':
         Volume.write(m.target.volume, w.uint32(722).fork()).ldelim();
+        break;
+      case 'floatingAddress':
+        FloatingAddress.write(m.target.floatingAddress, w.uint32(3482).fork()).ldelim();
         break;
       case 'stack':
         Stack.write(m.target.stack, w.uint32(802).fork()).ldelim();
@@ -39718,6 +40582,9 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
           break;
         case 90:
           m.target = { kind: 'volume', volume: Volume.read(r, r.uint32() + r.pos) };
+          break;
+        case 435:
+          m.target = { kind: 'floatingAddress', floatingAddress: FloatingAddress.read(r, r.uint32() + r.pos) };
           break;
         case 100:
           m.target = { kind: 'stack', stack: Stack.read(r, r.uint32() + r.pos) };

@@ -107,6 +107,7 @@ export class ClusterChecker {
       config: new Map(),
       revision: new Map(),
       volume: new Map(),
+      floatingAddress: new Map(),
       stack: new Map(),
       stackRevision: new Map(),
       provider: new Map(),
