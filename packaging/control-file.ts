@@ -22,6 +22,9 @@ const depends = [
   // For volumes with a size.
   'btrfs-progs',
   'e2fsprogs',
+  // For volumes with two copies.
+  'drbd-utils (>= 9.22)',
+  'wireguard-tools',
   'iputils-ping',
   // Without a version, so that a host with an older one can still run everything but routes.
   'haproxy',
@@ -50,7 +53,7 @@ Section: admin
 Priority: optional
 Depends: ${depends.join(', ')}
 Recommends: ca-certificates, restic (>= 0.14)
-Suggests: crun, wireguard-tools, wireguard-go
+Suggests: crun, wireguard-go
 Tessera-Store-Version: ${storeVersion}
 Description: container orchestrator for three to a few hundred hosts
  Managers replicate the cluster state, a scheduler places tasks, and an

@@ -1,9 +1,14 @@
 /** The cluster volumes that a task mounts. Their names may be templates, e.g. `data-{{.Task.Slot}}`. */
-import { CopyPhase, MountKind, NodeState, VolumeOperationKind } from './gen/tessera.ts';
+import { CopyPhase, MirrorPhase, MountKind, NodeState, VolumeOperationKind } from './gen/tessera.ts';
 import type { HeldCopy, Mount, Node, TaskSpec, Volume } from './gen/tessera.ts';
 import type { VolumeDisk, VolumeStorage } from './gen/tessera.ts';
 
 const none: readonly Mount[] = [];
+const besideData: ReadonlySet<CopyPhase> = new Set([
+  CopyPhase.SET_ASIDE,
+  CopyPhase.STANDBY,
+  CopyPhase.MIRROR,
+]);
 
 /** The mounts with type=cluster of all containers. */
 export function clusterMountsOf(spec: TaskSpec | undefined): readonly Mount[] {
@@ -28,9 +33,23 @@ export function mayHaveData({ id, nodeId, search }: Volume, node: Node): boolean
 /** What the node has in the volume's `_data`, according to its report. */
 export function heldCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
   return node?.description?.volumeReport?.copies.find(
-    ({ volumeId, phase }) =>
-      volumeId === id && phase !== CopyPhase.SET_ASIDE && phase !== CopyPhase.STANDBY,
+    ({ volumeId, phase }) => volumeId === id && !besideData.has(phase),
   );
+}
+
+/** The node's copy of a mirror of the volume, according to its report. */
+export function mirrorCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
+  return node?.description?.volumeReport?.copies.find(
+    ({ volumeId, phase }) => volumeId === id && phase === CopyPhase.MIRROR,
+  );
+}
+
+export const wantsTwoCopies = ({ spec }: Volume): boolean => spec?.storage?.copies === 2;
+
+/** Whether the secondary has every acknowledged write, as far as the managers know. */
+export function hasTwoCopies({ mirror }: Volume): boolean {
+  if (mirror?.phase !== MirrorPhase.PAIRED) return false;
+  return mirror.primaryAttachment !== '' && mirror.secondaryAttachment !== '';
 }
 
 /** The snapshots of the volume that the node has received, according to its report. */
@@ -62,6 +81,8 @@ export function isMissing(volume: Volume, node: Node | undefined): boolean {
   const { kind } = volume.operation ?? {};
   if (kind === VolumeOperationKind.CLONE || kind === VolumeOperationKind.USE_STANDBY) return false;
   if (volume.isFresh || node?.status?.state !== NodeState.READY) return false;
+  // A secondary that has just become the primary.
+  if (volume.mirror !== undefined && mirrorCopy(volume, node) !== undefined) return false;
   return node.description?.volumeReport !== undefined && !isPresent(volume, node);
 }
 

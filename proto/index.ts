@@ -41,7 +41,10 @@ export {
   heldCopy,
   isMissing,
   isPresent,
+  hasTwoCopies,
   mayHaveData,
+  mirrorCopy,
+  wantsTwoCopies,
   standbyCopy,
 } from './cluster-volumes.ts';
 export { compactTime, isUserSnapshot, parseSnapshotId, snapshotId } from './snapshots.ts';

@@ -10,6 +10,7 @@ export const operationStates: Readonly<Record<VolumeOperationKind, string>> = {
   [VolumeOperationKind.RESTORE_SNAPSHOT]: 'is being restored from a snapshot',
   [VolumeOperationKind.CLONE]: 'is being cloned',
   [VolumeOperationKind.USE_STANDBY]: 'is being made from its copy',
+  [VolumeOperationKind.MIRROR]: 'is being prepared for a second copy',
 };
 
 /** Whether the scheduler's reason for a pending task is an operation on one of its volumes, which ends by itself. */
@@ -22,6 +23,7 @@ export const operationNames: Readonly<Record<VolumeOperationKind, string>> = {
   [VolumeOperationKind.RESTORE_SNAPSHOT]: 'restoring a snapshot',
   [VolumeOperationKind.CLONE]: 'cloning',
   [VolumeOperationKind.USE_STANDBY]: 'using the copy',
+  [VolumeOperationKind.MIRROR]: 'preparing it for a second copy',
 };
 
 export interface VolumeUsage {

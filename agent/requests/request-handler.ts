@@ -277,6 +277,7 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return runBackupCommand(kind.backupCommand, context);
     case 'uploadVolume':
       return uploadVolume(kind.uploadVolume, context);
+    case 'mirrors':
     case undefined:
       throw new ClusterError(
         'UNIMPLEMENTED',

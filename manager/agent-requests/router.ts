@@ -24,6 +24,7 @@ export type AgentAnswer = Extract<
       | 'volumeChunk'
       | 'backupArchives'
       | 'snapshotIds'
+      | 'mirrorReports'
       | 'backupCommandResult'
       | 'foundBlobs'
       | 'nodeUsage'

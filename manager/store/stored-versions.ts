@@ -144,6 +144,11 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Stack.origin': 7,
   'StackRevision.snapshot': 7,
   'StackRevision.snapshotVolumeIds': 7,
+  'VolumeStorage.copies': 8,
+  'VolumeStorage.comparePeriodMs': 8,
+  'Volume.mirror': 8,
+  'VolumeOperation.kind=MIRROR': 8,
+  'TaskVolume.isMirrored': 8,
 };
 
 /** Set by the cluster itself, in fields of stored objects: omitted below this cluster version. */

@@ -44,6 +44,9 @@ export async function runOperation(
     }
     case VolumeOperationKind.CLONE:
       return copyClone(transfers, tx, volume, operation, signal);
+    // The mirror's orders do the work.
+    case VolumeOperationKind.MIRROR:
+      return undefined;
     default:
       return assertNever(kind);
   }

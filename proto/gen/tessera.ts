@@ -196,6 +196,74 @@ export const LocalStateNames: Readonly<Record<number, string>> = {
 };
 
 
+export const MirrorPhase = {
+  ALONE: 0,
+  ARMING: 1,
+  PAIRED: 2,
+  SEALING: 3,
+  MEETING: 4,
+} as const;
+export type MirrorPhase = (typeof MirrorPhase)[keyof typeof MirrorPhase];
+export const MirrorPhaseNames: Readonly<Record<number, string>> = {
+  0: 'ALONE',
+  1: 'ARMING',
+  2: 'PAIRED',
+  3: 'SEALING',
+  4: 'MEETING',
+};
+
+
+export const MirrorRole = {
+  SECONDARY: 0,
+  PRIMARY: 1,
+  PLAIN: 2,
+  RETIRED: 3,
+  REMOVED: 4,
+} as const;
+export type MirrorRole = (typeof MirrorRole)[keyof typeof MirrorRole];
+export const MirrorRoleNames: Readonly<Record<number, string>> = {
+  0: 'SECONDARY',
+  1: 'PRIMARY',
+  2: 'PLAIN',
+  3: 'RETIRED',
+  4: 'REMOVED',
+};
+
+
+export const CopyState = {
+  UNKNOWN: 0,
+  FAILED: 1,
+  INCONSISTENT: 2,
+  OUTDATED: 3,
+  CONSISTENT: 4,
+  UP_TO_DATE: 5,
+} as const;
+export type CopyState = (typeof CopyState)[keyof typeof CopyState];
+export const CopyStateNames: Readonly<Record<number, string>> = {
+  0: 'UNKNOWN',
+  1: 'FAILED',
+  2: 'INCONSISTENT',
+  3: 'OUTDATED',
+  4: 'CONSISTENT',
+  5: 'UP_TO_DATE',
+};
+
+
+export const CopyLink = {
+  STANDALONE: 0,
+  CONNECTING: 1,
+  SYNCING: 2,
+  CONNECTED: 3,
+} as const;
+export type CopyLink = (typeof CopyLink)[keyof typeof CopyLink];
+export const CopyLinkNames: Readonly<Record<number, string>> = {
+  0: 'STANDALONE',
+  1: 'CONNECTING',
+  2: 'SYNCING',
+  3: 'CONNECTED',
+};
+
+
 export const SchedulingStrategy = {
   EVEN: 0,
   SPREAD: 1,
@@ -281,6 +349,7 @@ export const CopyPhase = {
   OPEN: 3,
   SET_ASIDE: 4,
   STANDBY: 5,
+  MIRROR: 6,
 } as const;
 export type CopyPhase = (typeof CopyPhase)[keyof typeof CopyPhase];
 export const CopyPhaseNames: Readonly<Record<number, string>> = {
@@ -290,6 +359,7 @@ export const CopyPhaseNames: Readonly<Record<number, string>> = {
   3: 'OPEN',
   4: 'SET_ASIDE',
   5: 'STANDBY',
+  6: 'MIRROR',
 };
 
 
@@ -361,6 +431,7 @@ export const VolumeOperationKind = {
   RESTORE_SNAPSHOT: 2,
   CLONE: 3,
   USE_STANDBY: 4,
+  MIRROR: 5,
 } as const;
 export type VolumeOperationKind = (typeof VolumeOperationKind)[keyof typeof VolumeOperationKind];
 export const VolumeOperationKindNames: Readonly<Record<number, string>> = {
@@ -369,6 +440,7 @@ export const VolumeOperationKindNames: Readonly<Record<number, string>> = {
   2: 'RESTORE_SNAPSHOT',
   3: 'CLONE',
   4: 'USE_STANDBY',
+  5: 'MIRROR',
 };
 
 
@@ -17175,6 +17247,7 @@ export interface WorkRequest {
     | { readonly kind: 'listBackups'; readonly listBackups: WorkListBackups }
     | { readonly kind: 'readBackup'; readonly readBackup: WorkReadBackup }
     | { readonly kind: 'sizedVolume'; readonly sizedVolume: WorkSizedVolume }
+    | { readonly kind: 'mirrors'; readonly mirrors: WorkMirrors }
     | { readonly kind: 'localVolume'; readonly localVolume: WorkLocalVolume }
     | { readonly kind: 'findBlobs'; readonly findBlobs: WorkFindBlobs }
     | { readonly kind: 'uploadVolume'; readonly uploadVolume: WorkUploadVolume }
@@ -17211,6 +17284,7 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'listBackups', number: 94, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkListBackups as MessageCodec<never> },
     { name: 'readBackup', number: 95, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadBackup as MessageCodec<never> },
     { name: 'sizedVolume', number: 96, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkSizedVolume as MessageCodec<never> },
+    { name: 'mirrors', number: 97, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkMirrors as MessageCodec<never> },
     { name: 'localVolume', number: 99, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkLocalVolume as MessageCodec<never> },
     { name: 'findBlobs', number: 120, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkFindBlobs as MessageCodec<never> },
     { name: 'uploadVolume', number: 160, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkUploadVolume as MessageCodec<never> },
@@ -17285,6 +17359,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'sizedVolume':
         WorkSizedVolume.write(m.kind.sizedVolume, w.uint32(770).fork()).ldelim();
+        break;
+      case 'mirrors':
+        WorkMirrors.write(m.kind.mirrors, w.uint32(778).fork()).ldelim();
         break;
       case 'localVolume':
         WorkLocalVolume.write(m.kind.localVolume, w.uint32(794).fork()).ldelim();
@@ -17391,6 +17468,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 96:
           m.kind = { kind: 'sizedVolume', sizedVolume: WorkSizedVolume.read(r, r.uint32() + r.pos) };
+          break;
+        case 97:
+          m.kind = { kind: 'mirrors', mirrors: WorkMirrors.read(r, r.uint32() + r.pos) };
           break;
         case 99:
           m.kind = { kind: 'localVolume', localVolume: WorkLocalVolume.read(r, r.uint32() + r.pos) };
@@ -20082,6 +20162,7 @@ export interface WorkUp {
     | { readonly kind: 'volumeChunk'; readonly volumeChunk: Uint8Array }
     | { readonly kind: 'backupArchives'; readonly backupArchives: BackupArchives }
     | { readonly kind: 'snapshotIds'; readonly snapshotIds: SnapshotIds }
+    | { readonly kind: 'mirrorReports'; readonly mirrorReports: MirrorReports }
     | { readonly kind: 'backupCommandResult'; readonly backupCommandResult: BackupCommandResult }
     | { readonly kind: 'foundBlobs'; readonly foundBlobs: FoundBlobs }
     | { readonly kind: 'nodeTaskStats'; readonly nodeTaskStats: NodeTaskStats }
@@ -20108,6 +20189,7 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'volumeChunk', number: 91, type: 'bytes', shape: 'one', oneof: 'body' },
     { name: 'backupArchives', number: 92, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => BackupArchives as MessageCodec<never> },
     { name: 'snapshotIds', number: 93, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => SnapshotIds as MessageCodec<never> },
+    { name: 'mirrorReports', number: 94, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => MirrorReports as MessageCodec<never> },
     { name: 'backupCommandResult', number: 170, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => BackupCommandResult as MessageCodec<never> },
     { name: 'foundBlobs', number: 120, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => FoundBlobs as MessageCodec<never> },
     { name: 'nodeTaskStats', number: 180, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeTaskStats as MessageCodec<never> },
@@ -20162,6 +20244,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'snapshotIds':
         SnapshotIds.write(m.body.snapshotIds, w.uint32(746).fork()).ldelim();
+        break;
+      case 'mirrorReports':
+        MirrorReports.write(m.body.mirrorReports, w.uint32(754).fork()).ldelim();
         break;
       case 'backupCommandResult':
         BackupCommandResult.write(m.body.backupCommandResult, w.uint32(1362).fork()).ldelim();
@@ -20238,6 +20323,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 93:
           m.body = { kind: 'snapshotIds', snapshotIds: SnapshotIds.read(r, r.uint32() + r.pos) };
+          break;
+        case 94:
+          m.body = { kind: 'mirrorReports', mirrorReports: MirrorReports.read(r, r.uint32() + r.pos) };
           break;
         case 170:
           m.body = { kind: 'backupCommandResult', backupCommandResult: BackupCommandResult.read(r, r.uint32() + r.pos) };
@@ -22981,6 +23069,650 @@ export const LogDrainProgress: MessageCodec<LogDrainProgress> = {
   },
 };
 
+export interface VolumeMirror {
+  readonly sinceEpoch: number;
+  readonly epoch: number;
+  readonly phase: MirrorPhase;
+  readonly secondaryId: string;
+  readonly pairing: number;
+  readonly primaryAttachment: string;
+  readonly secondaryAttachment: string;
+  readonly sealingId: string;
+  readonly isReleasing: boolean;
+  readonly isBlank: boolean;
+  readonly isHeld: boolean;
+  readonly adoptedEpoch: number;
+  readonly sizeBytes: number;
+  readonly singleSinceMs: number;
+  readonly syncedPercent: number;
+  readonly unfitSinceMs: number;
+  readonly error: string;
+  readonly failoverAtMs: number;
+  readonly failoverFromId: string;
+  readonly comparison?: MirrorComparison | undefined;
+}
+export const VolumeMirror: MessageCodec<VolumeMirror> = {
+  typeName: 'tessera.v1.VolumeMirror',
+  fields: [
+    { name: 'sinceEpoch', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'phase', number: 3, type: 'object', shape: 'one', names: MirrorPhaseNames },
+    { name: 'secondaryId', number: 4, type: 'string', shape: 'one' },
+    { name: 'pairing', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'primaryAttachment', number: 6, type: 'string', shape: 'one' },
+    { name: 'secondaryAttachment', number: 7, type: 'string', shape: 'one' },
+    { name: 'sealingId', number: 8, type: 'string', shape: 'one' },
+    { name: 'isReleasing', number: 9, type: 'bool', shape: 'one' },
+    { name: 'isBlank', number: 10, type: 'bool', shape: 'one' },
+    { name: 'isHeld', number: 11, type: 'bool', shape: 'one' },
+    { name: 'adoptedEpoch', number: 12, type: 'uint32', shape: 'one' },
+    { name: 'sizeBytes', number: 20, type: 'uint64', shape: 'one' },
+    { name: 'singleSinceMs', number: 21, type: 'uint64', shape: 'one' },
+    { name: 'syncedPercent', number: 22, type: 'uint32', shape: 'one' },
+    { name: 'unfitSinceMs', number: 23, type: 'uint64', shape: 'one' },
+    { name: 'error', number: 24, type: 'string', shape: 'one' },
+    { name: 'failoverAtMs', number: 25, type: 'uint64', shape: 'one' },
+    { name: 'failoverFromId', number: 26, type: 'string', shape: 'one' },
+    { name: 'comparison', number: 27, type: 'object', shape: 'one', message: (): MessageCodec<never> => MirrorComparison as MessageCodec<never> },
+  ],
+  create(init) {
+    return { sinceEpoch: 0, epoch: 0, phase: 0, secondaryId: '', pairing: 0, primaryAttachment: '', secondaryAttachment: '', sealingId: '', isReleasing: false, isBlank: false, isHeld: false, adoptedEpoch: 0, sizeBytes: 0, singleSinceMs: 0, syncedPercent: 0, unfitSinceMs: 0, error: '', failoverAtMs: 0, failoverFromId: '', ...init };
+  },
+  write(m, w) {
+    if (m.sinceEpoch !== 0) w.uint32(8).uint32(m.sinceEpoch);
+    if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.phase !== 0) w.uint32(24).int32(m.phase);
+    if (m.secondaryId !== '') w.uint32(34).string(m.secondaryId);
+    if (m.pairing !== 0) w.uint32(40).uint32(m.pairing);
+    if (m.primaryAttachment !== '') w.uint32(50).string(m.primaryAttachment);
+    if (m.secondaryAttachment !== '') w.uint32(58).string(m.secondaryAttachment);
+    if (m.sealingId !== '') w.uint32(66).string(m.sealingId);
+    if (m.isReleasing !== false) w.uint32(72).bool(m.isReleasing);
+    if (m.isBlank !== false) w.uint32(80).bool(m.isBlank);
+    if (m.isHeld !== false) w.uint32(88).bool(m.isHeld);
+    if (m.adoptedEpoch !== 0) w.uint32(96).uint32(m.adoptedEpoch);
+    if (m.sizeBytes !== 0) w.uint32(160).uint64(safe(m.sizeBytes, 'sizeBytes'));
+    if (m.singleSinceMs !== 0) w.uint32(168).uint64(safe(m.singleSinceMs, 'singleSinceMs'));
+    if (m.syncedPercent !== 0) w.uint32(176).uint32(m.syncedPercent);
+    if (m.unfitSinceMs !== 0) w.uint32(184).uint64(safe(m.unfitSinceMs, 'unfitSinceMs'));
+    if (m.error !== '') w.uint32(194).string(m.error);
+    if (m.failoverAtMs !== 0) w.uint32(200).uint64(safe(m.failoverAtMs, 'failoverAtMs'));
+    if (m.failoverFromId !== '') w.uint32(210).string(m.failoverFromId);
+    if (m.comparison !== undefined) MirrorComparison.write(m.comparison, w.uint32(218).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(VolumeMirror.write, m);
+  },
+  read(r, end) {
+    const m = VolumeMirror.create() as Mutable<VolumeMirror>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.sinceEpoch = r.uint32();
+          break;
+        case 2:
+          m.epoch = r.uint32();
+          break;
+        case 3:
+          m.phase = r.int32() as MirrorPhase;
+          break;
+        case 4:
+          m.secondaryId = r.string();
+          break;
+        case 5:
+          m.pairing = r.uint32();
+          break;
+        case 6:
+          m.primaryAttachment = r.string();
+          break;
+        case 7:
+          m.secondaryAttachment = r.string();
+          break;
+        case 8:
+          m.sealingId = r.string();
+          break;
+        case 9:
+          m.isReleasing = r.bool();
+          break;
+        case 10:
+          m.isBlank = r.bool();
+          break;
+        case 11:
+          m.isHeld = r.bool();
+          break;
+        case 12:
+          m.adoptedEpoch = r.uint32();
+          break;
+        case 20:
+          m.sizeBytes = toSafe(r.uint64(), 'sizeBytes');
+          break;
+        case 21:
+          m.singleSinceMs = toSafe(r.uint64(), 'singleSinceMs');
+          break;
+        case 22:
+          m.syncedPercent = r.uint32();
+          break;
+        case 23:
+          m.unfitSinceMs = toSafe(r.uint64(), 'unfitSinceMs');
+          break;
+        case 24:
+          m.error = r.string();
+          break;
+        case 25:
+          m.failoverAtMs = toSafe(r.uint64(), 'failoverAtMs');
+          break;
+        case 26:
+          m.failoverFromId = r.string();
+          break;
+        case 27:
+          m.comparison = MirrorComparison.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as VolumeMirror;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return VolumeMirror.read(r, r.len);
+  },
+};
+
+export interface MirrorComparison {
+  readonly startedAtMs: number;
+  readonly atMs: number;
+  readonly differentBytes: number;
+  readonly sinceMs: number;
+}
+export const MirrorComparison: MessageCodec<MirrorComparison> = {
+  typeName: 'tessera.v1.MirrorComparison',
+  fields: [
+    { name: 'startedAtMs', number: 1, type: 'uint64', shape: 'one' },
+    { name: 'atMs', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'differentBytes', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'sinceMs', number: 4, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { startedAtMs: 0, atMs: 0, differentBytes: 0, sinceMs: 0, ...init };
+  },
+  write(m, w) {
+    if (m.startedAtMs !== 0) w.uint32(8).uint64(safe(m.startedAtMs, 'startedAtMs'));
+    if (m.atMs !== 0) w.uint32(16).uint64(safe(m.atMs, 'atMs'));
+    if (m.differentBytes !== 0) w.uint32(24).uint64(safe(m.differentBytes, 'differentBytes'));
+    if (m.sinceMs !== 0) w.uint32(32).uint64(safe(m.sinceMs, 'sinceMs'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MirrorComparison.write, m);
+  },
+  read(r, end) {
+    const m = MirrorComparison.create() as Mutable<MirrorComparison>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.startedAtMs = toSafe(r.uint64(), 'startedAtMs');
+          break;
+        case 2:
+          m.atMs = toSafe(r.uint64(), 'atMs');
+          break;
+        case 3:
+          m.differentBytes = toSafe(r.uint64(), 'differentBytes');
+          break;
+        case 4:
+          m.sinceMs = toSafe(r.uint64(), 'sinceMs');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MirrorComparison;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MirrorComparison.read(r, r.len);
+  },
+};
+
+export interface HeldMirror {
+  readonly sinceEpoch: number;
+  readonly epoch: number;
+  readonly pairing: number;
+  readonly lineage: number;
+  readonly nodeId: string;
+  readonly peerId: string;
+  readonly isPrimary: boolean;
+  readonly isComplete: boolean;
+  readonly isUnformatted: boolean;
+}
+export const HeldMirror: MessageCodec<HeldMirror> = {
+  typeName: 'tessera.v1.HeldMirror',
+  fields: [
+    { name: 'sinceEpoch', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'epoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'pairing', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'lineage', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'nodeId', number: 5, type: 'string', shape: 'one' },
+    { name: 'peerId', number: 6, type: 'string', shape: 'one' },
+    { name: 'isPrimary', number: 7, type: 'bool', shape: 'one' },
+    { name: 'isComplete', number: 8, type: 'bool', shape: 'one' },
+    { name: 'isUnformatted', number: 9, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { sinceEpoch: 0, epoch: 0, pairing: 0, lineage: 0, nodeId: '', peerId: '', isPrimary: false, isComplete: false, isUnformatted: false, ...init };
+  },
+  write(m, w) {
+    if (m.sinceEpoch !== 0) w.uint32(8).uint32(m.sinceEpoch);
+    if (m.epoch !== 0) w.uint32(16).uint32(m.epoch);
+    if (m.pairing !== 0) w.uint32(24).uint32(m.pairing);
+    if (m.lineage !== 0) w.uint32(32).uint64(safe(m.lineage, 'lineage'));
+    if (m.nodeId !== '') w.uint32(42).string(m.nodeId);
+    if (m.peerId !== '') w.uint32(50).string(m.peerId);
+    if (m.isPrimary !== false) w.uint32(56).bool(m.isPrimary);
+    if (m.isComplete !== false) w.uint32(64).bool(m.isComplete);
+    if (m.isUnformatted !== false) w.uint32(72).bool(m.isUnformatted);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(HeldMirror.write, m);
+  },
+  read(r, end) {
+    const m = HeldMirror.create() as Mutable<HeldMirror>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.sinceEpoch = r.uint32();
+          break;
+        case 2:
+          m.epoch = r.uint32();
+          break;
+        case 3:
+          m.pairing = r.uint32();
+          break;
+        case 4:
+          m.lineage = toSafe(r.uint64(), 'lineage');
+          break;
+        case 5:
+          m.nodeId = r.string();
+          break;
+        case 6:
+          m.peerId = r.string();
+          break;
+        case 7:
+          m.isPrimary = r.bool();
+          break;
+        case 8:
+          m.isComplete = r.bool();
+          break;
+        case 9:
+          m.isUnformatted = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as HeldMirror;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return HeldMirror.read(r, r.len);
+  },
+};
+
+export interface MirrorOrder {
+  readonly volumeId: string;
+  readonly role: MirrorRole;
+  readonly mirror?: VolumeMirror | undefined;
+  readonly peerId: string;
+  readonly dataEpoch: number;
+  readonly lineage: number;
+  readonly filesystem: string;
+  readonly comparison: number;
+}
+export const MirrorOrder: MessageCodec<MirrorOrder> = {
+  typeName: 'tessera.v1.MirrorOrder',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'role', number: 2, type: 'object', shape: 'one', names: MirrorRoleNames },
+    { name: 'mirror', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeMirror as MessageCodec<never> },
+    { name: 'peerId', number: 4, type: 'string', shape: 'one' },
+    { name: 'dataEpoch', number: 5, type: 'uint32', shape: 'one' },
+    { name: 'lineage', number: 6, type: 'uint64', shape: 'one' },
+    { name: 'filesystem', number: 7, type: 'string', shape: 'one' },
+    { name: 'comparison', number: 8, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', role: 0, peerId: '', dataEpoch: 0, lineage: 0, filesystem: '', comparison: 0, ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.role !== 0) w.uint32(16).int32(m.role);
+    if (m.mirror !== undefined) VolumeMirror.write(m.mirror, w.uint32(26).fork()).ldelim();
+    if (m.peerId !== '') w.uint32(34).string(m.peerId);
+    if (m.dataEpoch !== 0) w.uint32(40).uint32(m.dataEpoch);
+    if (m.lineage !== 0) w.uint32(48).uint64(safe(m.lineage, 'lineage'));
+    if (m.filesystem !== '') w.uint32(58).string(m.filesystem);
+    if (m.comparison !== 0) w.uint32(64).uint64(safe(m.comparison, 'comparison'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MirrorOrder.write, m);
+  },
+  read(r, end) {
+    const m = MirrorOrder.create() as Mutable<MirrorOrder>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.role = r.int32() as MirrorRole;
+          break;
+        case 3:
+          m.mirror = VolumeMirror.read(r, r.uint32() + r.pos);
+          break;
+        case 4:
+          m.peerId = r.string();
+          break;
+        case 5:
+          m.dataEpoch = r.uint32();
+          break;
+        case 6:
+          m.lineage = toSafe(r.uint64(), 'lineage');
+          break;
+        case 7:
+          m.filesystem = r.string();
+          break;
+        case 8:
+          m.comparison = toSafe(r.uint64(), 'comparison');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MirrorOrder;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MirrorOrder.read(r, r.len);
+  },
+};
+
+export interface TunnelPeer {
+  readonly nodeId: string;
+  readonly address: string;
+  readonly publicKey: string;
+}
+export const TunnelPeer: MessageCodec<TunnelPeer> = {
+  typeName: 'tessera.v1.TunnelPeer',
+  fields: [
+    { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'address', number: 2, type: 'string', shape: 'one' },
+    { name: 'publicKey', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { nodeId: '', address: '', publicKey: '', ...init };
+  },
+  write(m, w) {
+    if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
+    if (m.address !== '') w.uint32(18).string(m.address);
+    if (m.publicKey !== '') w.uint32(26).string(m.publicKey);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(TunnelPeer.write, m);
+  },
+  read(r, end) {
+    const m = TunnelPeer.create() as Mutable<TunnelPeer>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.nodeId = r.string();
+          break;
+        case 2:
+          m.address = r.string();
+          break;
+        case 3:
+          m.publicKey = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as TunnelPeer;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return TunnelPeer.read(r, r.len);
+  },
+};
+
+export interface WorkMirrors {
+  readonly orders: readonly MirrorOrder[];
+  readonly peers: readonly TunnelPeer[];
+}
+export const WorkMirrors: MessageCodec<WorkMirrors> = {
+  typeName: 'tessera.v1.WorkMirrors',
+  fields: [
+    { name: 'orders', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => MirrorOrder as MessageCodec<never> },
+    { name: 'peers', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => TunnelPeer as MessageCodec<never> },
+  ],
+  create(init) {
+    return { orders: [], peers: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.orders) MirrorOrder.write(v, w.uint32(10).fork()).ldelim();
+    for (const v of m.peers) TunnelPeer.write(v, w.uint32(18).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(WorkMirrors.write, m);
+  },
+  read(r, end) {
+    const m = WorkMirrors.create() as Mutable<WorkMirrors>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.orders.push(MirrorOrder.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.peers.push(TunnelPeer.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as WorkMirrors;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return WorkMirrors.read(r, r.len);
+  },
+};
+
+export interface MirrorReports {
+  readonly reports: readonly MirrorReport[];
+  readonly publicKey: string;
+}
+export const MirrorReports: MessageCodec<MirrorReports> = {
+  typeName: 'tessera.v1.MirrorReports',
+  fields: [
+    { name: 'reports', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => MirrorReport as MessageCodec<never> },
+    { name: 'publicKey', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { reports: [], publicKey: '', ...init };
+  },
+  write(m, w) {
+    for (const v of m.reports) MirrorReport.write(v, w.uint32(10).fork()).ldelim();
+    if (m.publicKey !== '') w.uint32(18).string(m.publicKey);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MirrorReports.write, m);
+  },
+  read(r, end) {
+    const m = MirrorReports.create() as Mutable<MirrorReports>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.reports.push(MirrorReport.read(r, r.uint32() + r.pos));
+          break;
+        case 2:
+          m.publicKey = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MirrorReports;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MirrorReports.read(r, r.len);
+  },
+};
+
+export interface MirrorReport {
+  readonly volumeId: string;
+  readonly sinceEpoch: number;
+  readonly epoch: number;
+  readonly isSettled: boolean;
+  readonly attachment: string;
+  readonly state: CopyState;
+  readonly peerState: CopyState;
+  readonly link: CopyLink;
+  readonly isPrimary: boolean;
+  readonly needsRestart: boolean;
+  readonly unsyncedBytes: number;
+  readonly error: string;
+  readonly comparison: number;
+  readonly differentBytes: number;
+}
+export const MirrorReport: MessageCodec<MirrorReport> = {
+  typeName: 'tessera.v1.MirrorReport',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'sinceEpoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'epoch', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'isSettled', number: 4, type: 'bool', shape: 'one' },
+    { name: 'attachment', number: 5, type: 'string', shape: 'one' },
+    { name: 'state', number: 6, type: 'object', shape: 'one', names: CopyStateNames },
+    { name: 'peerState', number: 7, type: 'object', shape: 'one', names: CopyStateNames },
+    { name: 'link', number: 8, type: 'object', shape: 'one', names: CopyLinkNames },
+    { name: 'isPrimary', number: 9, type: 'bool', shape: 'one' },
+    { name: 'needsRestart', number: 10, type: 'bool', shape: 'one' },
+    { name: 'unsyncedBytes', number: 11, type: 'uint64', shape: 'one' },
+    { name: 'error', number: 12, type: 'string', shape: 'one' },
+    { name: 'comparison', number: 13, type: 'uint64', shape: 'one' },
+    { name: 'differentBytes', number: 14, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', sinceEpoch: 0, epoch: 0, isSettled: false, attachment: '', state: 0, peerState: 0, link: 0, isPrimary: false, needsRestart: false, unsyncedBytes: 0, error: '', comparison: 0, differentBytes: 0, ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.sinceEpoch !== 0) w.uint32(16).uint32(m.sinceEpoch);
+    if (m.epoch !== 0) w.uint32(24).uint32(m.epoch);
+    if (m.isSettled !== false) w.uint32(32).bool(m.isSettled);
+    if (m.attachment !== '') w.uint32(42).string(m.attachment);
+    if (m.state !== 0) w.uint32(48).int32(m.state);
+    if (m.peerState !== 0) w.uint32(56).int32(m.peerState);
+    if (m.link !== 0) w.uint32(64).int32(m.link);
+    if (m.isPrimary !== false) w.uint32(72).bool(m.isPrimary);
+    if (m.needsRestart !== false) w.uint32(80).bool(m.needsRestart);
+    if (m.unsyncedBytes !== 0) w.uint32(88).uint64(safe(m.unsyncedBytes, 'unsyncedBytes'));
+    if (m.error !== '') w.uint32(98).string(m.error);
+    if (m.comparison !== 0) w.uint32(104).uint64(safe(m.comparison, 'comparison'));
+    if (m.differentBytes !== 0) w.uint32(112).uint64(safe(m.differentBytes, 'differentBytes'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(MirrorReport.write, m);
+  },
+  read(r, end) {
+    const m = MirrorReport.create() as Mutable<MirrorReport>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.sinceEpoch = r.uint32();
+          break;
+        case 3:
+          m.epoch = r.uint32();
+          break;
+        case 4:
+          m.isSettled = r.bool();
+          break;
+        case 5:
+          m.attachment = r.string();
+          break;
+        case 6:
+          m.state = r.int32() as CopyState;
+          break;
+        case 7:
+          m.peerState = r.int32() as CopyState;
+          break;
+        case 8:
+          m.link = r.int32() as CopyLink;
+          break;
+        case 9:
+          m.isPrimary = r.bool();
+          break;
+        case 10:
+          m.needsRestart = r.bool();
+          break;
+        case 11:
+          m.unsyncedBytes = toSafe(r.uint64(), 'unsyncedBytes');
+          break;
+        case 12:
+          m.error = r.string();
+          break;
+        case 13:
+          m.comparison = toSafe(r.uint64(), 'comparison');
+          break;
+        case 14:
+          m.differentBytes = toSafe(r.uint64(), 'differentBytes');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as MirrorReport;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return MirrorReport.read(r, r.len);
+  },
+};
+
 export interface Meta {
   readonly version: number;
   readonly createdAtMs: number;
@@ -24387,6 +25119,7 @@ export interface VolumeReport {
   readonly filesystems: readonly string[];
   readonly freeBytes: number;
   readonly unsupported: Readonly<Record<string, string>>;
+  readonly canMirror: boolean;
 }
 export const VolumeReport: MessageCodec<VolumeReport> = {
   typeName: 'tessera.v1.VolumeReport',
@@ -24396,9 +25129,10 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
     { name: 'filesystems', number: 3, type: 'string', shape: 'list' },
     { name: 'freeBytes', number: 4, type: 'uint64', shape: 'one' },
     { name: 'unsupported', number: 5, type: 'string', shape: 'map' },
+    { name: 'canMirror', number: 6, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { directory: '', copies: [], filesystems: [], freeBytes: 0, unsupported: {}, ...init };
+    return { directory: '', copies: [], filesystems: [], freeBytes: 0, unsupported: {}, canMirror: false, ...init };
   },
   write(m, w) {
     if (m.directory !== '') w.uint32(10).string(m.directory);
@@ -24411,6 +25145,7 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
       e.uint32(18).string(v);
       e.ldelim();
     }
+    if (m.canMirror !== false) w.uint32(48).bool(m.canMirror);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24438,6 +25173,9 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
         case 5:
           readMapEntry(r, m.unsupported, '', () => r.string());
           break;
+        case 6:
+          m.canMirror = r.bool();
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -24459,6 +25197,7 @@ export interface HeldCopy {
   readonly usedBytes: number;
   readonly holders: readonly string[];
   readonly isReadOnly: boolean;
+  readonly mirror?: HeldMirror | undefined;
 }
 export const HeldCopy: MessageCodec<HeldCopy> = {
   typeName: 'tessera.v1.HeldCopy',
@@ -24471,6 +25210,7 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
     { name: 'usedBytes', number: 6, type: 'uint64', shape: 'one' },
     { name: 'holders', number: 7, type: 'string', shape: 'list' },
     { name: 'isReadOnly', number: 8, type: 'bool', shape: 'one' },
+    { name: 'mirror', number: 9, type: 'object', shape: 'one', message: (): MessageCodec<never> => HeldMirror as MessageCodec<never> },
   ],
   create(init) {
     return { volumeId: '', epoch: 0, phase: 0, folder: '', usedBytes: 0, holders: [], isReadOnly: false, ...init };
@@ -24484,6 +25224,7 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
     if (m.usedBytes !== 0) w.uint32(48).uint64(safe(m.usedBytes, 'usedBytes'));
     for (const v of m.holders) w.uint32(58).string(v);
     if (m.isReadOnly !== false) w.uint32(64).bool(m.isReadOnly);
+    if (m.mirror !== undefined) HeldMirror.write(m.mirror, w.uint32(74).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24519,6 +25260,9 @@ export const HeldCopy: MessageCodec<HeldCopy> = {
           break;
         case 8:
           m.isReadOnly = r.bool();
+          break;
+        case 9:
+          m.mirror = HeldMirror.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25456,6 +26200,7 @@ export interface Volume {
   readonly standby?: VolumeStandby | undefined;
   readonly lastSnapshot?: VolumeBackup | undefined;
   readonly failover?: VolumeFailover | undefined;
+  readonly mirror?: VolumeMirror | undefined;
   readonly lastCheck?: BackupCheck | undefined;
 }
 export const Volume: MessageCodec<Volume> = {
@@ -25482,6 +26227,7 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'standby', number: 33, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeStandby as MessageCodec<never> },
     { name: 'lastSnapshot', number: 34, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackup as MessageCodec<never> },
     { name: 'failover', number: 35, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeFailover as MessageCodec<never> },
+    { name: 'mirror', number: 36, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeMirror as MessageCodec<never> },
     { name: 'lastCheck', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => BackupCheck as MessageCodec<never> },
   ],
   create(init) {
@@ -25509,6 +26255,7 @@ export const Volume: MessageCodec<Volume> = {
     if (m.standby !== undefined) VolumeStandby.write(m.standby, w.uint32(266).fork()).ldelim();
     if (m.lastSnapshot !== undefined) VolumeBackup.write(m.lastSnapshot, w.uint32(274).fork()).ldelim();
     if (m.failover !== undefined) VolumeFailover.write(m.failover, w.uint32(282).fork()).ldelim();
+    if (m.mirror !== undefined) VolumeMirror.write(m.mirror, w.uint32(290).fork()).ldelim();
     if (m.lastCheck !== undefined) BackupCheck.write(m.lastCheck, w.uint32(402).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
@@ -25585,6 +26332,9 @@ export const Volume: MessageCodec<Volume> = {
         case 35:
           m.failover = VolumeFailover.read(r, r.uint32() + r.pos);
           break;
+        case 36:
+          m.mirror = VolumeMirror.read(r, r.uint32() + r.pos);
+          break;
         case 50:
           m.lastCheck = BackupCheck.read(r, r.uint32() + r.pos);
           break;
@@ -25654,6 +26404,8 @@ export interface VolumeStorage {
   readonly skipsDeploymentSnapshots: boolean;
   readonly standbyPeriodMs: number;
   readonly resetFields: readonly string[];
+  readonly copies: number;
+  readonly comparePeriodMs?: number | undefined;
 }
 export const VolumeStorage: MessageCodec<VolumeStorage> = {
   typeName: 'tessera.v1.VolumeStorage',
@@ -25665,9 +26417,11 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
     { name: 'skipsDeploymentSnapshots', number: 5, type: 'bool', shape: 'one' },
     { name: 'standbyPeriodMs', number: 6, type: 'uint64', shape: 'one' },
     { name: 'resetFields', number: 7, type: 'string', shape: 'list' },
+    { name: 'copies', number: 8, type: 'uint32', shape: 'one' },
+    { name: 'comparePeriodMs', number: 9, type: 'uint64', shape: 'one' },
   ],
   create(init) {
-    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, resetFields: [], ...init };
+    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, resetFields: [], copies: 0, ...init };
   },
   write(m, w) {
     if (m.sizeBytes !== 0) w.uint32(8).uint64(safe(m.sizeBytes, 'sizeBytes'));
@@ -25677,6 +26431,8 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
     if (m.skipsDeploymentSnapshots !== false) w.uint32(40).bool(m.skipsDeploymentSnapshots);
     if (m.standbyPeriodMs !== 0) w.uint32(48).uint64(safe(m.standbyPeriodMs, 'standbyPeriodMs'));
     for (const v of m.resetFields) w.uint32(58).string(v);
+    if (m.copies !== 0) w.uint32(64).uint32(m.copies);
+    if (m.comparePeriodMs !== undefined) w.uint32(72).uint64(safe(m.comparePeriodMs, 'comparePeriodMs'));
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25709,6 +26465,12 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
           break;
         case 7:
           m.resetFields.push(r.string());
+          break;
+        case 8:
+          m.copies = r.uint32();
+          break;
+        case 9:
+          m.comparePeriodMs = toSafe(r.uint64(), 'comparePeriodMs');
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26505,6 +27267,7 @@ export interface TaskVolume {
   readonly sinceEpoch: number;
   readonly disk?: VolumeDisk | undefined;
   readonly snapshot: string;
+  readonly isMirrored: boolean;
 }
 export const TaskVolume: MessageCodec<TaskVolume> = {
   typeName: 'tessera.v1.TaskVolume',
@@ -26517,9 +27280,10 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     { name: 'sinceEpoch', number: 20, type: 'uint32', shape: 'one' },
     { name: 'disk', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
     { name: 'snapshot', number: 31, type: 'string', shape: 'one' },
+    { name: 'isMirrored', number: 32, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, snapshot: '', ...init };
+    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, snapshot: '', isMirrored: false, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -26535,6 +27299,7 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     if (m.sinceEpoch !== 0) w.uint32(160).uint32(m.sinceEpoch);
     if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(242).fork()).ldelim();
     if (m.snapshot !== '') w.uint32(250).string(m.snapshot);
+    if (m.isMirrored !== false) w.uint32(256).bool(m.isMirrored);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26570,6 +27335,9 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
           break;
         case 31:
           m.snapshot = r.string();
+          break;
+        case 32:
+          m.isMirrored = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
