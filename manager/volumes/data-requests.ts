@@ -32,7 +32,7 @@ import {
   isComplete,
   isRestoredInPlace,
 } from './volume-changes.ts';
-import { companions, isUnprepared, usersOf, waitingFor } from './volume-users.ts';
+import { companions, isUnprepared, usersOf, waitingFor, withPresentPlacement } from './volume-users.ts';
 
 export const nameOf = ({ spec, id }: Volume): string => spec?.name ?? id;
 export const hostOf = (node: Node): string => node.description?.hostname || node.id;
@@ -114,7 +114,9 @@ export function startMove(
       `node ${hostOf(node)} is drained or paused: choose another one, or run 'tsctl node uncordon ${hostOf(node)}'`,
     );
   const tasks = tasksOf(tx, volume);
-  const unfit = tasks.find((task) => isWanted(task) && !acceptsTask(node, task));
+  const unfit = tasks.find(
+    (task) => isWanted(task) && !acceptsTask(node, withPresentPlacement(tx, task)),
+  );
   if (unfit !== undefined)
     throw refused(
       `service ${unfit.serviceName} cannot run on ${hostOf(node)}, so volume ${nameOf(volume)} would move back:` +
