@@ -142,6 +142,9 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'TaskVolume.disk': 7,
   'TaskVolume.snapshot': 7,
   'Stack.origin': 7,
+  'StackOrigin.namespaces': 8,
+  'StackOrigin.release': 8,
+  'Network.formerNamespaces': 8,
   'StackRevision.snapshot': 7,
   'StackRevision.snapshotVolumeIds': 7,
   'VolumeStorage.copies': 8,
@@ -174,6 +177,7 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'Volume.isFresh': 3,
   'Cluster.formerRootsPem': 4,
   'Volume.search': 3,
+  'Volume.commandGrants': 8,
   'Volume.sinceEpoch': 3,
 };
 
@@ -207,6 +211,7 @@ export const repeatedParts: ReadonlySet<string> = new Set([
   'JobRun.isSkipped',
   'Task.listenTimeoutMs',
   'TaskStatus.closedRoutePort',
+  'TaskStatus.awaitsVolume',
   'ServiceSpec.automaticUpdate',
   'UpdateStatus.cause',
 ]);

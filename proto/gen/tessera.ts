@@ -1002,58 +1002,6 @@ export const UsageKindNames: Readonly<Record<number, string>> = {
   2: 'NODE',
 };
 
-export interface Grant {
-  readonly role: Role;
-  readonly stackPattern: string;
-  readonly hasHostAccess: boolean;
-}
-export const Grant: MessageCodec<Grant> = {
-  typeName: 'tessera.v1.Grant',
-  fields: [
-    { name: 'role', number: 1, type: 'object', shape: 'one', names: RoleNames },
-    { name: 'stackPattern', number: 2, type: 'string', shape: 'one' },
-    { name: 'hasHostAccess', number: 3, type: 'bool', shape: 'one' },
-  ],
-  create(init) {
-    return { role: 0, stackPattern: '', hasHostAccess: false, ...init };
-  },
-  write(m, w) {
-    if (m.role !== 0) w.uint32(8).int32(m.role);
-    if (m.stackPattern !== '') w.uint32(18).string(m.stackPattern);
-    if (m.hasHostAccess !== false) w.uint32(24).bool(m.hasHostAccess);
-    const unknown = (m as Extended)[unknownFields];
-    if (unknown !== undefined) w.raw(unknown.bytes);
-    return w;
-  },
-  encode(m) {
-    return encoded(Grant.write, m);
-  },
-  read(r, end) {
-    const m = Grant.create() as Mutable<Grant>;
-    while (r.pos < end) {
-      const tag = r.uint32();
-      switch (tag >>> 3) {
-        case 1:
-          m.role = r.int32() as Role;
-          break;
-        case 2:
-          m.stackPattern = r.string();
-          break;
-        case 3:
-          m.hasHostAccess = r.bool();
-          break;
-        default:
-          keepUnknown(m as Extended, r, tag);
-      }
-    }
-    return m as Grant;
-  },
-  decode(bytes) {
-    const r = Reader.create(bytes);
-    return Grant.read(r, r.len);
-  },
-};
-
 export interface User {
   readonly id: string;
   readonly meta?: Meta | undefined;
@@ -25550,6 +25498,7 @@ export interface Network {
   readonly error: string;
   readonly isIngress: boolean;
   readonly hosts: Readonly<Record<string, HostAddresses>>;
+  readonly formerNamespaces: readonly string[];
 }
 export const Network: MessageCodec<Network> = {
   typeName: 'tessera.v1.Network',
@@ -25561,9 +25510,10 @@ export const Network: MessageCodec<Network> = {
     { name: 'error', number: 5, type: 'string', shape: 'one' },
     { name: 'isIngress', number: 6, type: 'bool', shape: 'one' },
     { name: 'hosts', number: 7, type: 'object', shape: 'map', message: (): MessageCodec<never> => HostAddresses as MessageCodec<never> },
+    { name: 'formerNamespaces', number: 50, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { id: '', error: '', isIngress: false, hosts: {}, ...init };
+    return { id: '', error: '', isIngress: false, hosts: {}, formerNamespaces: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -25578,6 +25528,7 @@ export const Network: MessageCodec<Network> = {
       HostAddresses.write(v, e.uint32(18).fork()).ldelim();
       e.ldelim();
     }
+    for (const v of m.formerNamespaces) w.uint32(402).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25610,6 +25561,9 @@ export const Network: MessageCodec<Network> = {
           break;
         case 7:
           readMapEntry(r, m.hosts, HostAddresses.create(), () => HostAddresses.read(r, r.uint32() + r.pos));
+          break;
+        case 50:
+          m.formerNamespaces.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26202,6 +26156,7 @@ export interface Volume {
   readonly failover?: VolumeFailover | undefined;
   readonly mirror?: VolumeMirror | undefined;
   readonly lastCheck?: BackupCheck | undefined;
+  readonly commandGrants: readonly Grant[];
 }
 export const Volume: MessageCodec<Volume> = {
   typeName: 'tessera.v1.Volume',
@@ -26229,9 +26184,10 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'failover', number: 35, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeFailover as MessageCodec<never> },
     { name: 'mirror', number: 36, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeMirror as MessageCodec<never> },
     { name: 'lastCheck', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => BackupCheck as MessageCodec<never> },
+    { name: 'commandGrants', number: 51, type: 'object', shape: 'list', message: (): MessageCodec<never> => Grant as MessageCodec<never> },
   ],
   create(init) {
-    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, ...init };
+    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, commandGrants: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -26257,6 +26213,7 @@ export const Volume: MessageCodec<Volume> = {
     if (m.failover !== undefined) VolumeFailover.write(m.failover, w.uint32(282).fork()).ldelim();
     if (m.mirror !== undefined) VolumeMirror.write(m.mirror, w.uint32(290).fork()).ldelim();
     if (m.lastCheck !== undefined) BackupCheck.write(m.lastCheck, w.uint32(402).fork()).ldelim();
+    for (const v of m.commandGrants) Grant.write(v, w.uint32(410).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26337,6 +26294,9 @@ export const Volume: MessageCodec<Volume> = {
           break;
         case 50:
           m.lastCheck = BackupCheck.read(r, r.uint32() + r.pos);
+          break;
+        case 51:
+          m.commandGrants.push(Grant.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -29994,6 +29954,58 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
   },
 };
 
+export interface Grant {
+  readonly role: Role;
+  readonly stackPattern: string;
+  readonly hasHostAccess: boolean;
+}
+export const Grant: MessageCodec<Grant> = {
+  typeName: 'tessera.v1.Grant',
+  fields: [
+    { name: 'role', number: 1, type: 'object', shape: 'one', names: RoleNames },
+    { name: 'stackPattern', number: 2, type: 'string', shape: 'one' },
+    { name: 'hasHostAccess', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { role: 0, stackPattern: '', hasHostAccess: false, ...init };
+  },
+  write(m, w) {
+    if (m.role !== 0) w.uint32(8).int32(m.role);
+    if (m.stackPattern !== '') w.uint32(18).string(m.stackPattern);
+    if (m.hasHostAccess !== false) w.uint32(24).bool(m.hasHostAccess);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(Grant.write, m);
+  },
+  read(r, end) {
+    const m = Grant.create() as Mutable<Grant>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.role = r.int32() as Role;
+          break;
+        case 2:
+          m.stackPattern = r.string();
+          break;
+        case 3:
+          m.hasHostAccess = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as Grant;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return Grant.read(r, r.len);
+  },
+};
+
 export interface DockerSocket {
   readonly targets: readonly string[];
   readonly role: Role;
@@ -31992,6 +32004,7 @@ export interface TaskStatus {
   readonly imageVolumes: readonly string[];
   readonly localRestarts?: LocalRestarts | undefined;
   readonly closedRoutePort?: number | undefined;
+  readonly awaitsVolume?: boolean | undefined;
 }
 export const TaskStatus: MessageCodec<TaskStatus> = {
   typeName: 'tessera.v1.TaskStatus',
@@ -32007,6 +32020,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     { name: 'imageVolumes', number: 40, type: 'string', shape: 'list' },
     { name: 'localRestarts', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => LocalRestarts as MessageCodec<never> },
     { name: 'closedRoutePort', number: 390, type: 'uint32', shape: 'one' },
+    { name: 'awaitsVolume', number: 50, type: 'bool', shape: 'one' },
   ],
   create(init) {
     return { state: 0, changedAtMs: 0, message: '', error: '', containers: [], address: '', ports: [], runningAtMs: 0, imageVolumes: [], ...init };
@@ -32023,6 +32037,7 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
     for (const v of m.imageVolumes) w.uint32(322).string(v);
     if (m.localRestarts !== undefined) LocalRestarts.write(m.localRestarts, w.uint32(242).fork()).ldelim();
     if (m.closedRoutePort !== undefined) w.uint32(3120).uint32(m.closedRoutePort);
+    if (m.awaitsVolume !== undefined) w.uint32(400).bool(m.awaitsVolume);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -32067,6 +32082,9 @@ export const TaskStatus: MessageCodec<TaskStatus> = {
           break;
         case 390:
           m.closedRoutePort = r.uint32();
+          break;
+        case 50:
+          m.awaitsVolume = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -38824,6 +38842,8 @@ export interface StackOrigin {
   readonly hosts: Readonly<Record<string, string>>;
   readonly ports: readonly number[];
   readonly shared: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly release: string;
 }
 export const StackOrigin: MessageCodec<StackOrigin> = {
   typeName: 'tessera.v1.StackOrigin',
@@ -38833,9 +38853,11 @@ export const StackOrigin: MessageCodec<StackOrigin> = {
     { name: 'hosts', number: 3, type: 'string', shape: 'map' },
     { name: 'ports', number: 4, type: 'uint32', shape: 'list' },
     { name: 'shared', number: 5, type: 'string', shape: 'list' },
+    { name: 'namespaces', number: 6, type: 'string', shape: 'list' },
+    { name: 'release', number: 7, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { stack: '', names: {}, hosts: {}, ports: [], shared: [], ...init };
+    return { stack: '', names: {}, hosts: {}, ports: [], shared: [], namespaces: [], release: '', ...init };
   },
   write(m, w) {
     if (m.stack !== '') w.uint32(10).string(m.stack);
@@ -38857,6 +38879,8 @@ export const StackOrigin: MessageCodec<StackOrigin> = {
       w.ldelim();
     }
     for (const v of m.shared) w.uint32(42).string(v);
+    for (const v of m.namespaces) w.uint32(50).string(v);
+    if (m.release !== '') w.uint32(58).string(m.release);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -38886,6 +38910,12 @@ export const StackOrigin: MessageCodec<StackOrigin> = {
           break;
         case 5:
           m.shared.push(r.string());
+          break;
+        case 6:
+          m.namespaces.push(r.string());
+          break;
+        case 7:
+          m.release = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
