@@ -37,7 +37,7 @@ export function performSized(
         await sized.removeSnapshots(action.removeSnapshots);
         break;
       case 'restoreSnapshot':
-        await closeVolume(VolumeData.create(action.restoreSnapshot.volume), source);
+        await closeVolume(VolumeData.create(action.restoreSnapshot.volume), source, true);
         await sized.restoreSnapshot(action.restoreSnapshot);
         break;
       case 'grow':
@@ -45,7 +45,7 @@ export function performSized(
         break;
       case 'convert':
         if (action.convert.isFinal)
-          await closeVolume(VolumeData.create(action.convert.volume), source);
+          await closeVolume(VolumeData.create(action.convert.volume), source, true);
         await sized.convert(action.convert, signal);
         break;
       case 'useStandby':

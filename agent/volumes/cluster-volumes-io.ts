@@ -26,6 +26,7 @@ import {
   reportOf,
   requireData,
   setAside,
+  nextStandbyFile,
   standbyFile,
   writeState,
 } from './volume-folder-io.ts';
@@ -139,10 +140,10 @@ class VolumeFolders implements ClusterVolumes {
     }
   }
 
-  close(volumeId: string, epoch: number, sinceEpoch = 0): Promise<void> {
+  close(volumeId: string, epoch: number, sinceEpoch = 0, isStaying = false): Promise<void> {
     return this.#brief(volumeId, async (path) => {
       await requireData(path);
-      await this.#change(path, (state) => closed(state, epoch, sinceEpoch));
+      await this.#change(path, (state) => closed(state, epoch, sinceEpoch, isStaying));
     });
   }
 
@@ -163,7 +164,9 @@ class VolumeFolders implements ClusterVolumes {
         await unmountStorage(path);
         // Renamed first, so that an interrupted removal leaves no partial volume under its name.
         const old = join(this.#directory, `${volumeId}${removedSuffix}`);
-        const disks = ['_data', '_new', standbyFile].map((name) => join(path, name));
+        const disks = ['_data', '_new', standbyFile, nextStandbyFile].map((name) =>
+          join(path, name),
+        );
         await whileUnmounted(disks, () => rename(path, old).catch(ignoreMissing));
         await rm(old, { recursive: true, force: true });
       });

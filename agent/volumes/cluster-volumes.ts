@@ -26,7 +26,7 @@ export interface ClusterVolumes {
    */
   open(volume: TaskVolume, signal: AbortSignal): Promise<string>;
   /** From now on tasks up to this epoch cannot use the data here. DATA_LOSS if it is missing or older than `sinceEpoch`. */
-  close(volumeId: string, epoch: number, sinceEpoch?: number): Promise<void>;
+  close(volumeId: string, epoch: number, sinceEpoch?: number, isStaying?: boolean): Promise<void>;
   /** Unmounts storage specified by docker's options, unless `isUsed` is true at that point. */
   release(volumeId: string, isUsed: () => boolean): Promise<void>;
   /**

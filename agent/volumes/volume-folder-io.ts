@@ -5,12 +5,13 @@ import { requireKnownFormat } from '#lib';
 import { CopyPhase, HeldCopy, VolumeReport } from '#proto';
 import { ignoreMissing, keepData, removeCopies } from './leftovers-io.ts';
 import { flushDisk, readDisk, removeDisk, renameDisk } from './sized/disk-io.ts';
-import { copyPhases, missingData } from './volume-state.ts';
+import { missingData, reportedPhase } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
 
 const asidePattern = /^_data\.(\d{1,9})(?:-\d+)?$/;
 
 export const standbyFile = '_standby';
+export const nextStandbyFile = '_standby.next';
 export const standbyStateFile = 'standby.json';
 
 export async function exists(path: string): Promise<boolean> {
@@ -124,9 +125,7 @@ export async function reportOf(
     const names = await namesIn(path);
     const state = await readState(path);
     if (state !== undefined && (state.phase === 'receiving' || names.includes('_data')))
-      copies.push(
-        HeldCopy.create({ volumeId, epoch: state.epoch, phase: copyPhases[state.phase] }),
-      );
+      copies.push(HeldCopy.create({ volumeId, epoch: state.epoch, phase: reportedPhase(state) }));
     for (const folder of names) {
       const epoch = asidePattern.exec(folder)?.[1];
       if (epoch !== undefined)

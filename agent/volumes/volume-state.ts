@@ -16,15 +16,20 @@ export interface VolumeState {
   readonly phase: 'open' | 'closed' | 'receiving' | 'received';
   /** Names the last complete copy from another node; empty = none. The sender tracks what has changed since. */
   readonly copy: string;
+  /** It is closed for a restore or a conversion on this node, and no other node gets the data. */
+  readonly isStaying?: boolean;
 }
 
-/** The phases as they are reported to the managers. */
-export const copyPhases: Readonly<Record<VolumeState['phase'], CopyPhase>> = {
+const copyPhases: Readonly<Record<VolumeState['phase'], CopyPhase>> = {
   open: CopyPhase.OPEN,
   closed: CopyPhase.CLOSED,
   receiving: CopyPhase.RECEIVING,
   received: CopyPhase.RECEIVED,
 };
+
+/** For the managers, a closed copy is one that another node may have continued. */
+export const reportedPhase = ({ phase, isStaying }: VolumeState): CopyPhase =>
+  phase === 'closed' && isStaying === true ? CopyPhase.OPEN : copyPhases[phase];
 
 /** Tasks wait after this error, since the data may come back. `folder`: where it should be. */
 export const missingData = (folder: string): ClusterError =>
@@ -69,11 +74,18 @@ export function closed(
   state: VolumeState | undefined,
   epoch: number,
   sinceEpoch: number,
+  isStaying = false,
 ): VolumeState {
   if (state === undefined) return { epoch, phase: 'closed', copy: '' };
   requireCurrent(state, sinceEpoch);
   if (epoch < state.epoch) throw refused('the request is outdated');
-  return { ...state, epoch, phase: 'closed' };
+  const isLeaving = state.epoch === epoch && reportedPhase(state) === CopyPhase.CLOSED;
+  return {
+    epoch,
+    phase: 'closed',
+    copy: state.copy,
+    ...(isStaying && !isLeaving && { isStaying }),
+  };
 }
 
 /** `epoch`: the volume's epoch once it is here. */

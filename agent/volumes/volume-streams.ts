@@ -22,13 +22,14 @@ export const isMounting = (view: TaskView, volumeId: string): boolean =>
   (!isFinal(view.status.state) ||
     [...view.containers.values()].some(({ phase }) => phase === 'running'));
 
-/** Afterwards no task up to this epoch uses the volume. FAILED_PRECONDITION if one still does. */
+/** Afterwards no task up to this epoch uses the volume. FAILED_PRECONDITION if one still does. `isStaying`: see `VolumeState`. */
 export async function closeVolume(
   { volumeId, epoch, sinceEpoch }: VolumeData,
   { volumes, currentTasks }: VolumeSource,
+  isStaying = false,
 ): Promise<void> {
   // In this order: no task can begin to use it after the check.
-  await volumes.close(volumeId, epoch, sinceEpoch);
+  await volumes.close(volumeId, epoch, sinceEpoch, isStaying);
   const user = currentTasks().find((view) => isMounting(view, volumeId));
   if (user !== undefined)
     throw new ClusterError('FAILED_PRECONDITION', `task ${user.task.id} still uses the volume`);

@@ -13,6 +13,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { dataOf, lineageOf, takeSnapshots } from './node-requests.ts';
 import type { SizedAction } from './node-requests.ts';
 import type { VolumeTransfers } from './transfers.ts';
+import { useStandby } from './use-standby.ts';
 
 /** The snapshot of the data that a restore replaces. */
 export const replacedSnapshotOf = ({ startedAtMs }: Pick<VolumeOperation, 'startedAtMs'>): string =>
@@ -38,10 +39,8 @@ export async function runOperation(
       const restoreSnapshot = { volume: data, snapshot, replaced: replacedSnapshotOf(operation) };
       return ask({ kind: 'restoreSnapshot', restoreSnapshot });
     }
-    case VolumeOperationKind.USE_STANDBY: {
-      const useStandby = { volumeId: volume.id, epoch: volume.epoch, snapshot };
-      return ask({ kind: 'useStandby', useStandby });
-    }
+    case VolumeOperationKind.USE_STANDBY:
+      return useStandby(tx, volume, operation, ask);
     case VolumeOperationKind.CLONE:
       return copyClone(transfers, tx, volume, operation, signal);
     // The mirror's orders do the work.

@@ -1,8 +1,12 @@
 /** Volumes with a size, through tsctl and complete daemons with simulated disks. */
+import { join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { ClusterError } from '#lib';
+import { CopyPhase, snapshotId } from '#proto';
 import type { SimulatedVolumes } from '#agent/runtime/simulated/simulated-volumes';
+import { chartFolder } from '#test/_support/chart-folder';
+import { dockerOf } from '#test/_support/docker';
 import { poll } from '#test/_support/poll';
 import { SimulatedLab } from '#test/_support/simulated-lab';
 
@@ -134,4 +138,82 @@ test('a standby copy follows a move, is deleted when it is turned off, and is ad
   await lab.awaitRunning('db', 1, { hosts: [first] });
   t.is(disksOf(first).read(id), 'one');
   t.regex(await tsctl('volume inspect --pretty db'), /^Failover: .* up to \d+ seconds are lost$/m);
+});
+
+test('long: a restored volume without tasks does not look as if it had been handed over', async (t) => {
+  const { lab, tsctl, disksOf, serve } = await cluster(t, 1);
+  await tsctl('volume create --size 1G db');
+  await serve('db', '--mount source=db,target=/db');
+  await poll('taken', () => tsctl('volume snapshot create db one'));
+  await tsctl('service scale db=0');
+  await lab.awaitRunning('db', 0);
+  await tsctl('volume snapshot restore db@one');
+  // A restored cluster adopts such a copy at once, and waits with a closed one.
+  t.like((await disksOf('host1').report()).copies, [{ phase: CopyPhase.OPEN }]);
+});
+
+test("long: Docker's option size gives a volume a size", async (t) => {
+  const { lab, tsctl } = await cluster(t, 1);
+  const docker = dockerOf(lab.daemon('host1'));
+  const create = (...options: string[]) =>
+    docker.attempt(['volume', 'create', ...options.flatMap((one) => ['-o', one]), 'db']);
+  await poll('it is created', async () => (await create('size=2G', 'filesystem=ext4')).code === 0);
+  const [volume] = JSON.parse(await tsctl('volume inspect db')) as object[];
+  t.like(volume, { spec: { storage: { sizeBytes: 2 * 2 ** 30, filesystem: 'ext4' } } });
+  t.is((await create('size=1G')).code, 0);
+  t.regex((await create('size=3G')).stderr, /exists with another size/);
+  t.regex((await create('size=much')).stderr, /--opt size/);
+});
+
+test('long: a dry run of a rollback names the snapshot, and changes nothing', async (t) => {
+  const { lab, tsctl, disksOf, idOf } = await cluster(t, 1);
+  const compose = (tag: number): string => `
+services:
+  db: {image: "db:${tag}", volumes: ["data:/data"], deploy: {update_config: {monitor: 1ms}}}
+volumes:
+  data: {x-tessera: {size: 1G}}`;
+  const { chart } = chartFolder(t, 'files', { '1.yaml': compose(1), '2.yaml': compose(2) });
+  const deploy = (file: string) =>
+    tsctl(`stack deploy --resolve-image never -c ${join(chart, file)} shop`);
+  await deploy('1.yaml');
+  const [id, disks] = [await idOf('shop_data'), disksOf('host1')];
+  disks.write(id, 'one');
+  await deploy('2.yaml');
+  disks.write(id, 'two');
+  const state = async () => [
+    await tsctl('stack history --format {{.Revision}} shop'),
+    disks.read(id),
+    disks.snapshots(id),
+  ];
+  const before = await state();
+  const plan = await lab.tryTsctl('stack rollback --with-data --dry-run shop'.split(' '));
+  t.is(plan.code, 2);
+  t.regex(plan.stdout, /db:2.*db:1/);
+  const name = (await tsctl('volume snapshot ls --format {{.Name}} shop_data')).trim();
+  t.regex(plan.stdout + plan.stderr, new RegExp(`shop_data.*${name}`));
+  t.deepEqual(await state(), before);
+  await tsctl('stack rollback --with-data shop');
+  t.is(disks.read(id), 'one');
+});
+
+test('long: a standby copy from another moment is used only when it is adopted again', async (t) => {
+  const { lab, tsctl, refusal, disksOf, idOf, listed, serve } = await cluster(t, 2);
+  await tsctl('node cordon host1');
+  for (const name of ['db', 'wal']) await tsctl(`volume create --size 1G ${name}`);
+  await serve('db', '--mount source=db,target=/db --mount source=wal,target=/wal');
+  await tsctl('node uncordon host1');
+  for (const name of ['db', 'wal']) await tsctl(`volume update --standby-every 1s ${name}`);
+  await listed(/host1, up to date[^]*host1, up to date/);
+  await lab.daemon('host2').stop();
+  await tsctl('node rm --force host2');
+  const [id, disks] = [await idOf('db'), disksOf('host1')];
+  const copy = disks.sized.standbys.get(id) ?? t.fail('no copy');
+  const head = snapshotId(Date.now(), 'copy', 'other');
+  disks.sized.standbys.set(id, { ...copy, head, snapshots: { [head]: 'later' } });
+  await tsctl('volume adopt wal');
+  t.regex(await refusal('volume adopt db'), /same moment .*'tsctl volume adopt db host1'/);
+  await poll('the task waits', async () => /missing/.test(await tsctl('service ps --no-trunc db')));
+  await tsctl('volume adopt db host1');
+  await lab.awaitRunning('db', 1, { hosts: ['host1'] });
+  t.is(disks.read(id), 'later');
 });

@@ -223,9 +223,10 @@ export class SimulatedDisks implements SizedVolumes {
     const standby = this.standbys.get(volumeId);
     if (present?.epoch === epoch && present.phase !== 'receiving' && standby === undefined) return;
     receiving(present, epoch);
-    const data = standby?.snapshots[snapshot] ?? standby?.snapshots[standby.head];
-    if (standby === undefined || data === undefined)
+    if (standby?.snapshots[standby.head] === undefined)
       throw new ClusterError('DATA_LOSS', 'this node has no complete standby copy');
+    const data = standby.snapshots[snapshot || standby.head];
+    if (data === undefined) throw missingSnapshot(requireSnapshot(snapshot));
     if (isInTheWay(present, epoch)) this.#host.setAside(volumeId);
     this.standbys.delete(volumeId);
     const { disk, snapshots, head: copy } = standby;

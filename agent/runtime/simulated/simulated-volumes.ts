@@ -12,7 +12,7 @@ import type { ListedFile } from '../../object-store/object-store.ts';
 import type { ClusterVolumes } from '../../volumes/cluster-volumes.ts';
 import {
   closed,
-  copyPhases,
+  reportedPhase,
   isCreating,
   isInTheWay,
   isRemovable,
@@ -115,7 +115,7 @@ export class SimulatedVolumes implements ClusterVolumes {
       return HeldCopy.create({
         volumeId,
         epoch: state.epoch,
-        phase: copyPhases[state.phase],
+        phase: reportedPhase(state),
         ...sized,
       });
     });
@@ -178,9 +178,9 @@ export class SimulatedVolumes implements ClusterVolumes {
     return Promise.resolve(`${directory}/${volumeId}/_data`);
   }
 
-  async close(volumeId: string, epoch: number, sinceEpoch = 0): Promise<void> {
+  async close(volumeId: string, epoch: number, sinceEpoch = 0, isStaying = false): Promise<void> {
     this.#require(volumeId);
-    this.#change(volumeId, (state) => closed(state, epoch, sinceEpoch));
+    this.#change(volumeId, (state) => closed(state, epoch, sinceEpoch, isStaying));
     return Promise.resolve();
   }
 

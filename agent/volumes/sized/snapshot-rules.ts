@@ -110,7 +110,13 @@ export interface StandbyState {
   readonly lineage: number;
   /** The id of the newest complete state; empty = none. */
   readonly head: string;
+  /** The head of a second disk, which is about to replace the first or has just done so. */
+  readonly nextHead?: string;
 }
+
+/** The head of the disk that has these complete snapshots. */
+export const headAmong = (ids: readonly string[], { head, nextHead }: StandbyState): string =>
+  ids.find((id) => id === nextHead) ?? head;
 
 /** What happens to a standby copy that a request would update or delete. */
 export function standbyFate(

@@ -115,11 +115,10 @@ export async function* sendSnapshots(
   yield message('Z');
 }
 
-/** Resolves when the disk durably has the manifest's head. `onManifest` may make room first. */
+/** Resolves when the disk that `diskFor` has chosen durably has the manifest's head. */
 export async function receiveSnapshots(
-  disk: Subvolumes,
+  diskFor: (manifest: Manifest) => Promise<Subvolumes>,
   chunks: AsyncIterable<Uint8Array>,
-  onManifest: (manifest: Manifest) => Promise<void>,
   signal: AbortSignal,
 ): Promise<Manifest> {
   const what = 'writing the copy of the volume';
@@ -148,10 +147,11 @@ export async function receiveSnapshots(
     signal.throwIfAborted();
     const manifest = JSON.parse((await next('M'))[1].toString()) as Manifest;
     requireSnapshot(manifest.head);
-    await onManifest(manifest);
+    const disk = await diskFor(manifest);
     while ((await next('SZ'))[0] === 'S')
       await feedTo(what, receiveScript, [disk.root], stream(), signal);
     await disk.flush();
+    if (!(await disk.listComplete()).includes(manifest.head)) throw failure('it is incomplete');
     return manifest;
   } finally {
     clearTimeout(timer);

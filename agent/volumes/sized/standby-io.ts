@@ -1,16 +1,18 @@
 /**
  * `_standby` in a volume's folder: a btrfs disk with snapshots from another node, and no `data`. It is apart from `_data`,
- * so receiving never touches a copy that tasks have used. `standby.json` has its `StandbyState`.
+ * so receiving never touches a copy that tasks have used. `standby.json` has its `StandbyState`. A full update that
+ * does not fit beside the last complete state goes to a second disk, which replaces the first once it is complete.
  */
 import { readFile, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClusterError, requireKnownFormat } from '#lib';
+import { ClusterError, hasCode, requireKnownFormat } from '#lib';
 import { CopyPhase, HeldCopy, VolumeSendMode } from '#proto';
 import type { RemoveStandby, UseStandby, WorkReceiveVolume } from '#proto';
 import { ignoreMissing } from '../leftovers-io.ts';
 import {
   asideName,
   exists,
+  nextStandbyFile,
   readState,
   setAside,
   standbyFile,
@@ -21,7 +23,7 @@ import {
 } from '../volume-folder-io.ts';
 import { isInTheWay, receiving } from '../volume-state.ts';
 import { createDisk, growDisk, readDisk, removeDisk, renameDisk } from './disk-io.ts';
-import { standbyFate } from './snapshot-rules.ts';
+import { headAmong, missingSnapshot, requireSnapshot, standbyFate } from './snapshot-rules.ts';
 import type { StandbyState } from './snapshot-rules.ts';
 import { baseOf, receiveSnapshots } from './snapshot-stream-io.ts';
 import type { Manifest } from './snapshot-stream-io.ts';
@@ -55,13 +57,16 @@ export async function describeStandby(
   });
 }
 
-/** Gives the disk its `data`, from this snapshot or else the head. Returns the id that it has used. */
-async function makeUsable(path: string, { head }: StandbyState, wanted = ''): Promise<string> {
+/** Gives the disk its `data`, from this snapshot; empty = the head. Returns the id that it has used. */
+async function makeUsable(path: string, state: StandbyState, wanted = ''): Promise<string> {
+  await removeDisk(join(path, nextStandbyFile));
   const disk = await Subvolumes.of(join(path, standbyFile));
   const complete = await disk.listComplete();
-  const id = complete.includes(wanted) ? wanted : head;
-  if (!complete.includes(id))
+  const head = headAmong(complete, state);
+  if (!complete.includes(head))
     throw new ClusterError('DATA_LOSS', 'this node has no complete standby copy');
+  const id = wanted || head;
+  if (!complete.includes(id)) throw missingSnapshot(requireSnapshot(id));
   await deleteOthers(disk, complete);
   await disk.stage(id);
   await disk.useStaged();
@@ -105,12 +110,36 @@ export async function prepareStandby(path: string, request: WorkReceiveVolume): 
     await rm(join(path, standbyStateFile), { force: true });
     await createDisk(file, wanted);
   }
-  const state = { ...next, head: fate === 'replace' ? (before?.head ?? '') : '' };
+  const state = fate === 'replace' && before?.head ? before : { ...next, head: '' };
   // The epoch is that of the head, until there is a new one.
   if (state.head === '') await writeStandby(path, state);
+  await removeDisk(join(path, nextStandbyFile));
   await growDisk(file, wanted.sizeBytes);
   const ids = await (await Subvolumes.of(file)).listComplete();
-  return baseOf({ ids, head: state.head, isDone: false });
+  return baseOf({ ids, head: headAmong(ids, state), isDone: false });
+}
+
+/** The disk that the update goes to. The last complete state, `head`, stays in any case. DISK_FULL. */
+async function diskFor(path: string, head: string, manifest: Manifest): Promise<Subvolumes> {
+  const file = join(path, standbyFile);
+  const disk = await Subvolumes.of(file);
+  const common = (await disk.listComplete()).filter((id) => manifest.ids.includes(id));
+  const hasDeleted = await deleteOthers(disk, [...common, head]);
+  const fits = async (): Promise<boolean> => {
+    const { bavail, bsize } = await statfs(disk.root);
+    return manifest.usedBytes <= bavail * bsize;
+  };
+  if (common.length > 0 || (await fits())) return disk;
+  if (hasDeleted) await disk.awaitFreedSpace();
+  const size = await readDisk(file);
+  if (head === '' || size === undefined || (await fits())) return disk;
+  await createDisk(join(path, nextStandbyFile), size).catch((cause: unknown) => {
+    if (!hasCode(cause, 'DISK_FULL')) throw cause;
+    const text =
+      "everything must be sent again, and the node has no room for that beside its last complete copy: free the volume's size on its disk";
+    throw new ClusterError('DISK_FULL', text, { cause });
+  });
+  return Subvolumes.of(join(path, nextStandbyFile));
 }
 
 /** The last pass of a move makes the copy the volume's data. */
@@ -129,23 +158,21 @@ export async function receiveStandby(
   const state = await readStandby(path);
   if (state === undefined || standbyFate(state, next) !== 'replace')
     throw new ClusterError('FAILED_PRECONDITION', 'the volume is not prepared for a copy');
-  const disk = await Subvolumes.of(join(path, standbyFile));
-  const makeRoom = async ({ ids, usedBytes }: Manifest): Promise<void> => {
-    const complete = await disk.listComplete();
-    const common = complete.filter((id) => ids.includes(id));
-    const { bavail, bsize } = await statfs(disk.root);
-    const isTight = usedBytes > bavail * bsize;
-    // With nothing to build on, the old state and the new one may not both fit. The sender has just shown that it has the data.
-    const keepsHead = common.length > 0 || !isTight;
-    if (!keepsHead) await writeStandby(path, { ...next, head: '' });
-    const hasDeleted = await deleteOthers(disk, keepsHead ? [...common, state.head] : []);
-    if (hasDeleted && isTight && common.length === 0) await disk.awaitFreedSpace();
-  };
-  const { ids, head } = await receiveSnapshots(disk, chunks, makeRoom, signal);
-  if (!(await disk.listComplete()).includes(head))
-    throw new ClusterError('UNAVAILABLE', 'the copy of the volume is incomplete');
-  await writeStandby(path, { ...next, head });
-  if (request.mode !== VolumeSendMode.FINAL) await deleteOthers(disk, ids);
+  const [file, second] = [join(path, standbyFile), join(path, nextStandbyFile)];
+  const before = headAmong(await (await Subvolumes.of(file)).listComplete(), state);
+  try {
+    const choose = (manifest: Manifest): Promise<Subvolumes> => diskFor(path, before, manifest);
+    const { ids, head } = await receiveSnapshots(choose, chunks, signal);
+    if (await exists(second)) {
+      await writeStandby(path, { ...state, head: before, nextHead: head });
+      await renameDisk(second, file);
+      await syncFolder(path);
+    }
+    await writeStandby(path, { ...next, head });
+    if (request.mode !== VolumeSendMode.FINAL) await deleteOthers(await Subvolumes.of(file), ids);
+  } finally {
+    await removeDisk(second);
+  }
 }
 
 /** The copy becomes `_data`, which no task has used yet. */
@@ -175,6 +202,6 @@ export async function removeStandby(path: string, request: RemoveStandby): Promi
   const fate = state && standbyFate(state, request);
   if (fate === 'outdated request') return;
   if (state !== undefined && fate === 'set aside') await setStandbyAside(path, state);
-  await removeDisk(join(path, standbyFile));
+  for (const name of [nextStandbyFile, standbyFile]) await removeDisk(join(path, name));
   await rm(join(path, standbyStateFile), { force: true });
 }

@@ -166,3 +166,30 @@ test.serial(
     t.is(listing(await b.open(3)), listing(files));
   },
 );
+
+test.serial('long: a standby copy stays complete while a full update arrives', async (t) => {
+  const [a, b] = [new DiskHost(t), new DiskHost(t)];
+  const files = await a.create(btrfs);
+  sh(files, 'head -c 150M /dev/urandom >large; echo old >file');
+  const [first] = await update(a, b);
+  await a.volumes.sized.removeSnapshots({ volume: dataAt(1), ids: [first], holders: [] });
+  sh(files, 'echo new >file');
+  await t.throwsAsync(update(a, b, '', {}, cutAfter(30)));
+  b.reboot();
+  t.deepEqual(await b.copies(), ['_standby 1']);
+  await b.volumes.sized.useStandby({ volumeId, epoch: 3, snapshot: first });
+  t.is(read(await b.open(3)), 'old\n');
+  t.deepEqual(readdirSync(b.path).toSorted(), ['_data', '_data.mount', 'state.json']);
+});
+
+test.serial(
+  'long: another snapshot is not used in place of the one that is asked for',
+  async (t) => {
+    const [a, b] = [new DiskHost(t), new DiskHost(t)];
+    await a.create(btrfs);
+    await update(a, b);
+    const request = { volumeId, epoch: 3, snapshot: nextId('copy', 'other') };
+    await t.throwsAsync(b.volumes.sized.useStandby(request), { code: 'NOT_FOUND' });
+    t.deepEqual(await b.copies(), ['_standby 1']);
+  },
+);
