@@ -13,10 +13,6 @@ export const operationStates: Readonly<Record<VolumeOperationKind, string>> = {
   [VolumeOperationKind.MIRROR]: 'is being prepared for a second copy',
 };
 
-/** Whether the scheduler's reason for a pending task is an operation on one of its volumes, which ends by itself. */
-export const namesOperation = (reason: string): boolean =>
-  Object.values(operationStates).some((state) => reason.includes(state));
-
 export const operationNames: Readonly<Record<VolumeOperationKind, string>> = {
   [VolumeOperationKind.GROW]: 'growing',
   [VolumeOperationKind.CONVERT]: 'giving it a size',

@@ -3,7 +3,6 @@ import type { Ms } from '#lib';
 import { RestartCondition, TaskState, fullDelayMs } from '#proto';
 import type { ContainerSpec, Service, Task, UpdateConfig } from '#proto';
 import { kindLabel } from '#spec/namespace';
-import { namesOperation } from '#spec/volume-text';
 import { never } from './plan.ts';
 import type { PlanContext } from './plan.ts';
 import { ranSinceMs } from './restart.ts';
@@ -75,7 +74,7 @@ export function lateAtMs(
   if (stateOf(task) < TaskState.ASSIGNED) {
     if (stateOf(task) === TaskState.NEW && task.desiredState < TaskState.RUNNING)
       return since + prepareTimeoutMs;
-    if (namesOperation(task.status?.error ?? '')) return since + prepareTimeoutMs;
+    if (task.status?.awaitsVolume === true) return since + prepareTimeoutMs;
     const endsAtMs = members.filter(isStopped).map(changedAtMs);
     return Math.max(since, changedAtMs(task), ...endsAtMs) + placeTimeoutMs;
   }

@@ -7,6 +7,7 @@ import { TaskState } from '#proto';
 import type { Node, Task } from '#proto';
 import { acceptsTask, priorityOf } from '#scheduler';
 import type { Placement } from '#scheduler';
+import { clusterVolumesOf } from '#spec/template/task-templates';
 import { isOnNode, isWanted, stateOf, statusWith } from '../tasks/task-state.ts';
 import type { WriteTransaction } from '../store/types.ts';
 import { DisruptionBudgets } from '../tasks/disruption-budgets.ts';
@@ -51,7 +52,10 @@ export function applyWrite(
     case 'explain': {
       const task = tx.get('task', write.taskId);
       if (task === undefined || stateOf(task) >= TaskState.ASSIGNED) return;
-      const status = statusWith(task, { error: write.explanation });
+      const status = statusWith(task, {
+        error: write.explanation,
+        awaitsVolume: awaitsVolume(tx, task) || undefined,
+      });
       const nominatedNodeId = write.isUnnominated ? '' : task.nominatedNodeId;
       tx.update('task', { ...task, nominatedNodeId, status });
       return;
@@ -60,6 +64,9 @@ export function applyWrite(
       end(tx, write.taskId, context);
   }
 }
+
+const awaitsVolume = (tx: WriteTransaction, task: Task): boolean =>
+  clusterVolumesOf(task).some((name) => tx.byName('volume', name)?.operation?.isStopping === true);
 
 /**
  * The task, if it is still pending and the node still passes the static filters; otherwise
@@ -92,6 +99,7 @@ function assign(tx: WriteTransaction, placement: Placement, context: WriteContex
     changedAtMs: context.nowMs,
     message: 'assigned to a node',
     error: '',
+    awaitsVolume: undefined,
   });
   const assignedAtMs = context.nowMs;
   tx.update('task', { ...task, nodeId, nominatedNodeId: '', assignedAtMs, volumes, status });

@@ -1,8 +1,12 @@
 /** Standby copies and clones when nodes are lost. The world `volumes` has the rules for their data. */
 import test from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
-import { NodeState, VolumeLossAction, VolumeSpec, VolumeStorage } from '#proto';
+import { NodeState, VolumeLossAction, VolumeSpec, VolumeStorage, snapshotId } from '#proto';
+import { ContainerSpec, Mount, MountKind, Task, TaskSpec, TaskState } from '#proto';
+import { TaskStatus, UpdateConfig } from '#proto';
 import type { Volume } from '#proto';
+import { lateAtMs } from '#manager/orchestrator/update-slot';
+import { applyWrite } from '#manager/scheduling/scheduling-writes';
 import { StandbyLoop } from '#manager/volumes/standby-loop';
 import { beginClone } from '#manager/volumes/snapshot-requests';
 import { createVolume } from '#manager/volumes/write-volume';
@@ -92,4 +96,52 @@ test("a standby copy is updated although the last leader's clock was ahead", asy
   const copy = sim.hosts.get(standby?.nodeId ?? '')?.sized.standbys.get('data');
   t.is(copy?.snapshots[copy.head], '1');
   t.true((volumeOf('data').standby?.atMs ?? Infinity) <= clock.now());
+});
+
+/** The node of the volumes is lost when the copy of `data` has a later state in place of the recorded one. */
+async function withoutRecorded(names: string[]) {
+  const world = await withStandby(names);
+  const { sim, clock, volumeOf, loop } = world;
+  await clock.resolve(loop.stop(), 10_000);
+  const standbyId = volumeOf('data').standby?.nodeId ?? '';
+  const standbys = sim.hosts.get(standbyId)?.sized.standbys;
+  const copy = standbys?.get('data');
+  const head = snapshotId(clock.now() + 1, 'copy', standbyId);
+  if (copy !== undefined) standbys?.set('data', { ...copy, head, snapshots: { [head]: 'later' } });
+  await sim.world.setNodeState(sim.nodeId, NodeState.DOWN);
+  await clock.advance(90_000);
+  return { ...world, data: () => sim.hosts.get(standbyId)?.read('data') };
+}
+
+test('volumes from different moments do not fail over by themselves', async (t) => {
+  const { volumeOf, data } = await withoutRecorded(['data', 'wal']);
+  t.regex(volumeOf('data').failedOperation?.error ?? '', /same moment .*volume adopt data n\d/);
+  t.not(data(), 'later');
+});
+
+test("a task's only volume fails over to a later state than the recorded one", async (t) => {
+  t.is((await withoutRecorded(['data'])).data(), 'later');
+});
+
+test('an update waits for an operation on a volume, however the reason is worded', async (t) => {
+  const { sim, clock, change, clone } = await withStandby(['data']);
+  sim.copy = () => new Promise(() => undefined);
+  await clone('twin', sim.nodeId);
+  const mounts = [Mount.create({ kind: MountKind.CLUSTER, source: 'twin', target: '/d' })];
+  const spec = TaskSpec.create({ containers: [ContainerSpec.create({ mounts })] });
+  const status = TaskStatus.create({ state: TaskState.PENDING });
+  const context = { nowMs: clock.now(), decidedOn: () => undefined, random: seededRandom(1) };
+  const waitMs = async (id: string, init: Partial<Task>, explanation: string): Promise<number> => {
+    let task = Task.create({ id, status, desiredState: TaskState.RUNNING, ...init });
+    await change((tx) => {
+      tx.create('task', task);
+      applyWrite(tx, { kind: 'explain', taskId: id, explanation, isUnnominated: false }, context);
+      task = tx.get('task', id) ?? task;
+      tx.remove('task', id);
+    });
+    const sinceMs = clock.now() + 1;
+    return lateAtMs(task, UpdateConfig.create(), sinceMs, []) - sinceMs;
+  };
+  t.is(await waitMs('t1', { spec }, 'no suitable node'), 3_600_000);
+  t.is(await waitMs('t2', {}, 'no node has the label "is being cloned"'), 120_000);
 });
