@@ -18,6 +18,7 @@ import { managerHandlers } from './manager-handlers.ts';
 import type { ManagerHandlers } from './manager-handlers.ts';
 import { assertTransition } from './tasks/task-transitions.ts';
 import { CanaryWatcher } from './orchestrator/index.ts';
+import { requireCommandAuthor } from './confinement/index.ts';
 import { Dispatcher } from './dispatcher/index.ts';
 import { Demand } from './ingress/demand.ts';
 import { loadMember, newRaftId, saveMember } from './replication/member-file.ts';
@@ -359,7 +360,12 @@ export class Manager {
       volumeSnapshots: () => snapshotSchedule({ ...dependencies, transfers }),
       volumeStandbys: () => new StandbyLoop({ ...dependencies, transfers }),
       volumeBackups: () =>
-        new VolumeBackups({ ...dependencies, transfers, requests: backupRequests(work, clock) }),
+        new VolumeBackups({
+          ...dependencies,
+          transfers,
+          requests: backupRequests(work, clock),
+          requireCommandAuthor,
+        }),
     };
   }
 

@@ -11,7 +11,15 @@ import {
   dockerSocketText,
   dockerSocketsOf,
 } from '#proto';
-import type { FileReference, MessageCodec, Service, Stack, StackRevision, Volume } from '#proto';
+import type {
+  FileReference,
+  MessageCodec,
+  Service,
+  Stack,
+  StackRevision,
+  Task,
+  Volume,
+} from '#proto';
 import { namespaceLabel } from '#spec/namespace';
 import type { FileKind } from '../objects/refs.ts';
 import { servicesWith } from '../secrets/file-users.ts';
@@ -69,6 +77,18 @@ export function requireUnlocked(scope: Scope, spec: ServiceSpec | undefined, act
   if (need === undefined) return;
   const what = need.what.replace(/,$/, '');
   throw hostRefusal(`service ${spec?.name} has ${need.field} (${what}), so ${action}`, need.field);
+}
+
+/** PERMISSION_DENIED unless the caller may run a process in the task. */
+export function requireExec(scope: Scope, task: Task): void {
+  const { serviceId, serviceName: name, labels } = task;
+  // The task may be older than its service's spec.
+  const current = scope.tx.get('service', serviceId)?.spec;
+  const own = ServiceSpec.create({ name, labels, task: task.spec });
+  for (const spec of [current ?? own, own]) {
+    scope.requireRole(Role.DEPLOYER, stackOf(spec), `entering a task of service ${name}`);
+    requireUnlocked(scope, spec, 'entering its tasks');
+  }
 }
 
 /** The leader restores earlier specs if a deployment fails, with the files and data that the stack has by then. */

@@ -1,6 +1,6 @@
 /** Applies a caller's rights to one call of the control API. The rights are read again for every check. */
 import type { Clock } from '#lib';
-import { Role, ServiceSpec } from '#proto';
+import { Role } from '#proto';
 import type { Caller, Service, Task, Volume } from '#proto';
 import { stackRegistry } from '#spec/validation';
 import { invalidCredential, subjectOf } from '../auth/subject.ts';
@@ -12,8 +12,10 @@ import type {
   TableName,
   WriteTransaction,
 } from '../store/types.ts';
+import { recordCommandAuthors } from './backup-commands.ts';
 import {
   checkChanges,
+  requireExec,
   requireNodeChoice,
   requireReplaceableData,
   requireSafeRollback,
@@ -95,6 +97,7 @@ function confinedStore(store: Store, scopeOf: (tx: ReadTransaction) => Scope): S
     const scope = scopeOf(tx);
     const { value, changes } = recorded(tx, write);
     checkChanges(scope, changes);
+    recordCommandAuthors(tx, scope, changes);
     return value;
   };
   return withMethods(store, {
@@ -144,16 +147,7 @@ export function confine(
   };
   const check = (work: (scope: Scope) => void): void => store.view((tx) => work(scopeOf(tx)));
   const confinement: Confinement = {
-    requireExec: ({ serviceId, serviceName: name, labels, spec: task }) =>
-      check((scope) => {
-        // The task may be older than its service's spec.
-        const current = scope.tx.get('service', serviceId)?.spec;
-        const own = ServiceSpec.create({ name, labels, task });
-        for (const spec of [current ?? own, own]) {
-          scope.requireRole(Role.DEPLOYER, stackOf(spec), `entering a task of service ${name}`);
-          requireUnlocked(scope, spec, 'entering its tasks');
-        }
-      }),
+    requireExec: (task) => check((scope) => requireExec(scope, task)),
     requireModel: ({ spec }) =>
       check((scope) =>
         scope.requireRole(Role.DEPLOYER, stackOf(spec), `running a copy of service ${spec?.name}`),

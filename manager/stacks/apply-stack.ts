@@ -42,6 +42,7 @@ import { requireOwnCertificates } from '../ingress/certificates/own-certificates
 import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
+import { withRestoredCommand } from '../volumes/backup-command.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
 import { isRepeated, isSameManifest, joinNamespace, requireOwnNames } from './namespaces.ts';
 import { deployedStorage, mergedStorage } from './stack-disks.ts';
@@ -181,7 +182,8 @@ class StackWriter {
     const storage = mergedStorage(present, spec.storage, deployed);
     const next = volumeAfter(this.#tx, present, { ...spec, backup, isShared, storage });
     if (isSame(next.spec, present.spec)) return UNCHANGED;
-    this.#tx.update('volume', next);
+    const isRollback = this.#content.rollback !== undefined;
+    this.#tx.update('volume', isRollback ? withRestoredCommand(present, next) : next);
     return UPDATED;
   }
 

@@ -1,6 +1,6 @@
 /** Chooses the task in which a volume's backup command runs. Pure. */
 import { ClusterError } from '#lib';
-import { TaskState } from '#proto';
+import { Grant, Role, TaskState } from '#proto';
 import type { Task, Volume } from '#proto';
 import { stackLabel } from '#spec/stack-label';
 import { clusterVolumesOf } from '#spec/template/task-templates';
@@ -45,4 +45,12 @@ export function commandTask(tx: ReadTransaction, volume: Volume): Task | undefin
   if (running !== undefined) return running;
   const text = `the task of service ${first.serviceName} is not running yet, so the backup command cannot run`;
   throw new ClusterError('UNAVAILABLE', text);
+}
+
+/** The author of a command that a rollback brings back is not known, so it gets the least that an author can have. */
+export function withRestoredCommand(before: Volume, after: Volume): Volume {
+  const { command = '' } = after.spec?.backup ?? {};
+  if (command === '' || command === before.spec?.backup?.command) return after;
+  const stackPattern = after.spec?.labels[stackLabel] ?? '';
+  return { ...after, commandGrants: [Grant.create({ role: Role.DEPLOYER, stackPattern })] };
 }

@@ -2,7 +2,7 @@
 import { hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
 import { BackupCheck, VolumeBackup, isNodeAway } from '#proto';
-import type { ObjectStore, Volume, VolumeBackupPolicy, WorkRestic } from '#proto';
+import type { ObjectStore, Task, Volume, VolumeBackupPolicy, WorkRestic } from '#proto';
 import { parseStoreUrl } from '#spec/validation';
 import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
 import { ReconcileLoop } from '../loops/reconcile-loop.ts';
@@ -88,6 +88,8 @@ function withSafeRetention(tx: ReadTransaction, volume: Volume): Volume {
 interface Options extends LoopDependencies {
   readonly transfers: BackupTransfers;
   readonly requests: BackupRequests;
+  /** Throws unless the volume's command may run in the task. */
+  readonly requireCommandAuthor: (tx: ReadTransaction, volume: Volume, task: Task) => void;
 }
 
 export class VolumeBackups implements LeaderLoop {
@@ -185,7 +187,9 @@ export class VolumeBackups implements LeaderLoop {
     try {
       await this.#attempt(volume, async (signal) => {
         const task = store.view((tx) => commandTask(tx, volume));
-        if (task !== undefined) await requests.runCommand(volume, task, signal);
+        if (task === undefined) return;
+        store.view((tx) => this.#options.requireCommandAuthor(tx, volume, task));
+        await requests.runCommand(volume, task, signal);
       });
       const sizeBytes = await this.#attempt(volume, (signal) => this.#write(volume, atMs, signal));
       done = { atMs, sizeBytes, error: '', commandOutput: '' };

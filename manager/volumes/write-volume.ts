@@ -74,7 +74,10 @@ export function volumeAfter(tx: ReadTransaction, volume: Volume, spec: VolumeSpe
       `volume ${spec.name} has ${disk.filesystem}, which cannot be changed: restore a backup of it into a new volume`,
     );
   const next = withPresentDisk(volume, isSameBackup ? spec : withBackupNode(tx, spec));
-  return { ...volume, spec: next, ...recordsAfter(volume, next.backup) };
+  // The confinement records those of a new author who is no admin.
+  const isSameCommand = next.backup?.command === current?.backup?.command;
+  const commandGrants = isSameCommand ? volume.commandGrants : [];
+  return { ...volume, spec: next, commandGrants, ...recordsAfter(volume, next.backup) };
 }
 
 function requireNoOwner(tx: ReadTransaction, volume: Volume): void {

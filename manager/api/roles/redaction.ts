@@ -161,6 +161,7 @@ export const withoutValues = {
   volume: (volume: Volume): Volume => ({
     ...volume,
     spec: volume.spec && redactVolumeSpec(volume.spec),
+    commandGrants: [],
     // A shell's errors quote the command.
     lastBackup: volume.lastBackup && {
       ...volume.lastBackup,

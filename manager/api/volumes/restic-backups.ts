@@ -5,6 +5,7 @@ import { NodeState, VolumeChunk } from '#proto';
 import type { BackupArchive, Node, Volume, WorkReceiveVolume, WorkRestic } from '#proto';
 import { isStoreUrl } from '#spec/backup-policy';
 import { printable, untilConnected } from '../../agent-requests/index.ts';
+import { requireCommandAuthor } from '../../confinement/index.ts';
 import { commandTask } from '../../volumes/backup-command.ts';
 import { placeOnNode } from '../../volumes/backup-places.ts';
 import { backupRequests, resultOf } from '../../volumes/backup-requests.ts';
@@ -77,6 +78,7 @@ export class ResticBackups {
     const task = this.#options.store.view((tx) => commandTask(tx, volume));
     if (task === undefined) return;
     this.#options.confinement?.requireExec(task);
+    this.#options.store.view((tx) => requireCommandAuthor(tx, volume, task));
     await this.#requests.runCommand(volume, task, signal);
   }
 

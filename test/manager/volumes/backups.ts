@@ -10,6 +10,7 @@ import {
   VolumeSpec,
   nodeDisconnected,
 } from '#proto';
+import { requireCommandAuthor } from '#manager/confinement/index';
 import { VolumeBackups, backupDueMs } from '#manager/volumes/volume-backups';
 import { adoptCopy, giveUpData, restoredVolume } from '#manager/volumes/volume-changes';
 import { makeTestStore } from '#test/_support/test-store';
@@ -56,7 +57,13 @@ test('backups run immediately, on schedule, and earlier after a failure; a new l
   };
   const lead = (): VolumeBackups => {
     const basics = { store, clock, log: silentLogger, metrics: silentMetrics };
-    const loop = new VolumeBackups({ ...basics, random: seededRandom(1), transfers, requests });
+    const loop = new VolumeBackups({
+      ...basics,
+      random: seededRandom(1),
+      transfers,
+      requests,
+      requireCommandAuthor,
+    });
     loop.start();
     return loop;
   };
@@ -121,7 +128,13 @@ for (const [storeVersion, keep] of [
     });
     await clock.resolve(stored, 1_000);
     const basics = { store, clock, log: silentLogger, metrics: silentMetrics };
-    new VolumeBackups({ ...basics, random: seededRandom(1), transfers, requests }).start();
+    new VolumeBackups({
+      ...basics,
+      random: seededRandom(1),
+      transfers,
+      requests,
+      requireCommandAuthor,
+    }).start();
     await clock.advance(1_000);
     t.like(asked[0], { replacedAtMs: 5, spec: { backup: { keep } } });
   });

@@ -3,12 +3,14 @@ import test from 'ava';
 import { ClusterError, seededRandom, silentLogger, silentMetrics } from '#lib';
 import { BackupArchive, BackupCheck, Cluster, MountKind, Node, NodeDescription } from '#proto';
 import { Role, Secret, SecretSpec, Volume, VolumeBackup, VolumeBackupPolicy } from '#proto';
-import { VolumeSpec, redactedText } from '#proto';
+import { TaskVolume, VolumeSpec, redactedText } from '#proto';
 import { judgeVolume } from '#manager/alerts/rules/backups';
+import { requireCommandAuthor } from '#manager/confinement/index';
 import type { BackupRequests } from '#manager/volumes/backup-requests';
 import { recordsAfter } from '#manager/volumes/restic-repositories';
 import { VolumeBackups } from '#manager/volumes/volume-backups';
 import { aGrant } from '#test/_support/callers';
+import { poll } from '#test/_support/poll';
 import { makeTestStore } from '#test/_support/test-store';
 import { TwoStacks, aStackService, labelsOf, mounting } from '#test/_support/two-stacks';
 import { privileged, root } from '#test/_support/two-stacks';
@@ -23,6 +25,11 @@ const data = Buffer.from('word\n');
 
 const unused = (): never => {
   throw new Error('not needed');
+};
+
+const basics = {
+  ...{ log: silentLogger, metrics: silentMetrics, random: seededRandom(1) },
+  ...{ transfers: { backup: unused }, requireCommandAuthor },
 };
 
 test('a failed check is repeated, raises the alert and suspends retention', async (t) => {
@@ -50,9 +57,7 @@ test('a failed check is repeated, raises the alert and suspends retention', asyn
     tx.create('volume', Volume.create({ id: 'v1', nodeId: 'w1', spec: db }));
   });
   await clock.resolve(stored, 1_000);
-  const basics = { store, clock, log: silentLogger, metrics: silentMetrics };
-  const transfers = { backup: unused };
-  new VolumeBackups({ ...basics, random: seededRandom(1), transfers, requests }).start();
+  new VolumeBackups({ ...basics, store, clock, requests }).start();
   const alert = (): string | undefined =>
     store.view((tx) => {
       const verdicts = judgeVolume(tx, Volume.create(tx.get('volume', 'v1')), clock.now());
@@ -158,4 +163,50 @@ test('a command needs the rights of exec, and viewers see neither it nor its out
   t.regex(await seenBy(Role.DEPLOYER), /hunter2.*hunter2/);
   t.notRegex(await seenBy(Role.OPERATOR), /hunter2/);
   t.regex(await set(redactedText), /^INVALID_SPEC/);
+});
+
+test('a command never runs in a task that its author could not enter', async (t) => {
+  const world = await withPasswords();
+  const shared = { ...labelsOf('b'), 'tessera.io/shared-with': 'a' };
+  const keys = Buffer.from('aws_access_key_id=1\naws_secret_access_key=2');
+  const spec = SecretSpec.create({ name: 'b_vault', labels: shared });
+  await world.must(root, 'createSecret', { spec, data: keys });
+  const set = (caller: typeof root, command: string): Promise<unknown> => {
+    const more = { url: 's3://bucket', secret: 'b_vault', command, commandTimeoutMs: hourMs };
+    return world.must(caller, 'updateVolume', updateTo(more));
+  };
+  await set(world.ann, 'by ann');
+  await world.create(root, 'a_db', mounting(MountKind.CLUSTER, 'a_data'), privileged);
+  await world.place('a_data');
+  await world.run('a_db');
+  const [{ store }, clock, ran] = [world, new VirtualClock(), [] as string[]];
+  const volume = (): Volume => Volume.create(store.view((tx) => tx.byName('volume', 'a_data')));
+  await store.update((tx) => {
+    const volumes = [TaskVolume.create({ volumeId: volume().id, epoch: 1 })];
+    for (const task of tx.list('task')) tx.update('task', { ...task, volumes });
+  });
+  const requests: BackupRequests = {
+    restic: unused,
+    runCommand: (one) => Promise.resolve(void ran.push(one.spec?.backup?.command ?? '')),
+  };
+  const backUp = async (): Promise<string> => {
+    await store.update((tx) => tx.update('volume', { ...volume(), lastBackup: undefined }));
+    const loop = new VolumeBackups({ ...basics, store, clock, requests });
+    loop.start();
+    const error = await poll('the backup has ended', async () => {
+      await clock.advance(100);
+      return volume().lastBackup?.error;
+    });
+    await clock.resolve(loop.stop(), 10_000);
+    return error;
+  };
+  t.regex(await backUp(), /a_db has more rights than the author/);
+  for (const [caller, command] of [
+    [world.hank, 'by hank'],
+    [root, 'by root'],
+  ] as const) {
+    await set(caller, command);
+    await backUp();
+  }
+  t.deepEqual(ran, ['by hank', 'by root']);
 });
