@@ -43,7 +43,11 @@ export function keptCopyLines(volumes: readonly Volume[], node: Node, host: stri
     );
 }
 
-/** A line for each standby copy that is still on the node. The drain does not wait for these. */
+/** Whether the node has the volume's standby copy, and another one can take it. */
+export const isStandbyLeaving = ({ standby, isRemoving }: Volume, node: Node): boolean =>
+  standby?.nodeId === node.id && standby.targetId !== '' && !isRemoving;
+
+/** A line for each standby copy that is still on the node. */
 export function standbyLines(volumes: readonly Volume[], node: Node, host: string): string[] {
   return volumes.flatMap((volume) => {
     const { standby } = volume;

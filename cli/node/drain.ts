@@ -7,7 +7,8 @@ import type { Connection } from '#client/connection';
 import { shortDuration } from '#spec/units';
 import { budgetText, hasZeroBudget, isLeft } from './drain-budgets.ts';
 import { isWanted, serviceOf, budgetAdvice, stateOf } from './drain-budgets.ts';
-import { clusterVolumes, keptCopyLines, standbyLines, whyVolumeLeft } from './drain-volumes.ts';
+import { clusterVolumes, isStandbyLeaving, keptCopyLines } from './drain-volumes.ts';
+import { standbyLines, whyVolumeLeft } from './drain-volumes.ts';
 import { listNodes, listTasks, taskName, nameOf as volumeName } from '#client/lists';
 import { sortTasks } from '../service/task-list.ts';
 
@@ -24,6 +25,8 @@ interface Left {
   readonly node: Node;
   readonly tasks: readonly Task[];
   readonly volumes: readonly Volume[];
+  /** Those whose standby copy is on its way to another node. */
+  readonly standbys: readonly Volume[];
 }
 
 /** The service of a remaining task, and the nodes that are down. */
@@ -97,7 +100,7 @@ export function warn(cli: Cli, lines: readonly string[]): void {
 }
 
 /**
- * Returns when the nodes have no tasks and volumes left. After `timeoutMs` it prints a warning for each that remains and rejects
+ * Returns when the nodes have no tasks, volumes and movable standby copies left. After `timeoutMs` it prints a warning for each that remains and rejects
  * with DEADLINE_EXCEEDED. The drain itself continues in any case.
  */
 export async function followDrain(
@@ -117,20 +120,23 @@ export async function followDrain(
       for (const node of await nodesOf(connection, refs)) {
         const tasks = await tasksLeft(connection, node);
         for (const { serviceId } of tasks) serviceIds.add(serviceId);
-        all.push({ node, tasks, volumes: [] });
+        all.push({ node, tasks, volumes: [], standbys: [] });
       }
       const volumes = await clusterVolumes(connection);
       const found = all.map((one) => ({
         ...one,
         volumes: volumes.filter((volume) => mayHaveData(volume, one.node)),
+        standbys: volumes.filter((volume) => isStandbyLeaving(volume, one.node)),
       }));
       for (const one of found) report(cli, reported, one);
       kept = all.flatMap(({ node }) => [
         ...keptCopyLines(volumes, node, nameOf(node)),
         ...standbyLines(volumes, node, nameOf(node)),
       ]);
-      hasData = found.some((one) => one.volumes.length > 0);
-      const left = found.filter((one) => one.tasks.length + one.volumes.length > 0);
+      hasData = found.some((one) => one.volumes.length + one.standbys.length > 0);
+      const left = found.filter(
+        (one) => one.tasks.length + one.volumes.length + one.standbys.length > 0,
+      );
       if (left.length === 0) break;
       if (cli.clock.monotonic() >= endMs) throw await timedOut(cli, connection, left, timeoutMs);
       await sleep(cli.clock, pollMs, cli.signal);
@@ -149,20 +155,22 @@ export async function followDrain(
 }
 
 /** E.g. "2 tasks left (web.1, web.2)"; nothing if there are none. */
-function leftText(what: string, names: readonly string[]): readonly string[] {
+function leftText(what: string, names: readonly string[], plural = `${what}s`): readonly string[] {
   const { length: count } = names;
   const shown = names.slice(0, namedInLineMax).join(', ') + (count > namedInLineMax ? ', ...' : '');
-  return count === 0 ? [] : [`${count} ${what}${count === 1 ? '' : 's'} left (${shown})`];
+  return count === 0 ? [] : [`${count} ${count === 1 ? what : plural} left (${shown})`];
 }
 
 /** Prints the remaining tasks and volumes if their number has changed. */
-function report(cli: Cli, reported: Map<string, string>, { node, tasks, volumes }: Left): void {
-  const counts = `${tasks.length}/${volumes.length}`;
+function report(cli: Cli, reported: Map<string, string>, left: Left): void {
+  const { node, tasks, volumes, standbys } = left;
+  const counts = `${tasks.length}/${volumes.length}/${standbys.length}`;
   if (reported.get(node.id) === counts) return;
   reported.set(node.id, counts);
   const parts = [
     ...leftText('task', sortTasks(tasks).map(taskName)),
     ...leftText('volume', volumes.map(volumeName)),
+    ...leftText('standby copy', standbys.map(volumeName), 'standby copies'),
   ];
   cli.terminal.out(`${nameOf(node)}: ${parts.join(', ') || 'empty'}\n`);
 }
@@ -196,8 +204,11 @@ async function timedOut(
       (one) => `volume ${volumeName(one)} is still on ${nameOf(node)}: ${whyVolumeLeft(one, node)}`,
     ),
   );
-  warn(cli, [...data, ...lines]);
-  const what = lines.length === 0 ? 'volumes' : data.length === 0 ? 'tasks' : 'tasks and volumes';
+  const copies = left.flatMap(({ node, standbys }) => standbyLines(standbys, node, nameOf(node)));
+  warn(cli, [...data, ...copies, ...lines]);
+  const what = Object.entries({ tasks: lines, volumes: data, 'standby copies': copies })
+    .flatMap(([kind, found]) => (found.length > 0 ? kind : []))
+    .join(' and ');
   const names = left.map(({ node }) => nameOf(node)).join(', ');
   return new ClusterError(
     'DEADLINE_EXCEEDED',

@@ -275,13 +275,30 @@ test('a drain counts the copies that only the node knows of', async (t) => {
   );
 });
 
-test('a drain names a standby copy that is still on the node, and does not wait for it', async (t) => {
+test('a drain names a standby copy that no other node can take, and does not wait for it', async (t) => {
   const cluster = new Cluster(ACTIVE);
   const standby = VolumeStandby.create({ nodeId: 'host2', error: 'no node can take it' });
   cluster.volumesAt = () => [{ ...volumeOn('host3'), standby }];
   const { code, err } = await tsctl(cluster.daemon, ['node', 'drain', 'host2', '--wait']);
   t.is(code, 0);
   t.regex(err, /standby copy of volume db is still on host2, and no node can take it/);
+});
+
+test('a drain waits until another node has the standby copy', async (t) => {
+  const drain = async (movedAt: number) => {
+    const cluster = new Cluster(ACTIVE);
+    cluster.volumesAt = (look) => {
+      const nodeId = look < movedAt ? 'host2' : 'host1';
+      const standby = VolumeStandby.create({ nodeId, targetId: 'host1' });
+      return [{ ...volumeOn('host3'), standby }];
+    };
+    return tsctl(cluster.daemon, ['node', 'drain', 'host2', '--wait', '--timeout', '10s']);
+  };
+  t.like(await drain(3), { code: 0, err: '' });
+  const { code, out, err } = await drain(Infinity);
+  t.not(code, 0);
+  t.regex(out, /host2: 1 standby copy left \(db\)/);
+  t.regex(err, /standby copy of volume db is still on host2[^]*standby copies left on host2/);
 });
 
 test('a drain names the data that does not follow its task', async (t) => {

@@ -29,7 +29,7 @@ export const command: CommandModule = {
           "The drain continues in the background after this command exits, until you run 'tsctl node uncordon NODE'.",
       )
       .argument('<NODE...>', 'names or IDs of nodes')
-      .option('--wait', 'wait until no tasks and no cluster volumes are left on the nodes')
+      .option('--wait', 'wait until tasks, cluster volumes and standby copies have left the nodes')
       .option('--ignore-budgets', 'move all tasks at once, regardless of disruption budgets')
       .option('--timeout <duration>', 'maximum time to wait with --wait (default 5m)');
     addExamples(command, [
