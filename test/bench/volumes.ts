@@ -1,6 +1,7 @@
 /**
  * Moves of a volume between two hosts of this machine. Its task changes 1% of the data when it is stopped, so the last
  * pass has all of that to copy. The peer is plain rsync with the same change, plus a restart of the task on its host.
+ * With SIZED=1 it measures only what concerns volumes with a size.
  */
 import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -141,21 +142,28 @@ function rowsOf({ name }: Shape, result: Result): Row[] {
   ];
 }
 
+async function folderRows(lab: Lab): Promise<Row[]> {
+  const quarter = await measure(lab, 'quarter', bigFile(256));
+  const big = await measure(lab, 'big', bigFile(1024));
+  const name = 'peak memory of tesserad, 1024 / 256 MiB';
+  return [
+    ...rowsOf(bigFile(1024), big),
+    atMost(name, 'MiB', big.peakMiB, quarter.peakMiB, 1.2 * quarter.peakMiB, '1.2 x'),
+  ];
+}
+
 export async function bench(): Promise<Row[]> {
   const lab = await Lab.up('bench', 3, 1);
   try {
     await lab.setHeartbeat('long');
-    const quarter = await measure(lab, 'quarter', bigFile(256));
-    const big = await measure(lab, 'big', bigFile(1024));
+    const large = process.env['SIZED'] === '1' ? [] : await folderRows(lab);
     const small = await measure(lab, 'small', smallFiles);
     const sized = await measure(lab, 'sized', smallFiles, '1G');
     const [down, peer] = [sized.downMs / 1_000, small.downMs / 1_000];
     console.log(`  on btrfs: restart ${(sized.restartMs / 1_000).toFixed(2)} s`);
-    const name = 'peak memory of tesserad, 1024 / 256 MiB';
     return [
-      ...rowsOf(bigFile(1024), big),
+      ...large,
       ...rowsOf(smallFiles, small),
-      atMost(name, 'MiB', big.peakMiB, quarter.peakMiB, 1.2 * quarter.peakMiB, '1.2 x'),
       atMost(`${smallFiles.name}: down, btrfs / folder`, 's', down, peer, peer / 2, '0.5 x'),
       ...(await benchSized(lab)),
     ];
