@@ -103,7 +103,8 @@ export async function installRelease(
   // The install hooks of a release that has never worked are still to be run.
   const isUpgrade =
     current !== undefined && (current.spec.namespace === '' || current.stack.lastGoodRevision > 0);
-  const release = { name, namespace, revision: revision + 1, isUpgrade };
+  const originalName = current?.stack.origin?.release;
+  const release = { name, originalName, namespace, revision: revision + 1, isUpgrade };
   const place = { stack: name, namespace, isDeployed: current !== undefined };
   const deployed = current && (await readDeployedStack(connection, name, false));
   const options = {

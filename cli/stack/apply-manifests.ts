@@ -122,6 +122,8 @@ export interface AppliedStack {
   readonly connection: Connection;
   readonly stack: string;
   readonly namespace: string;
+  /** For a clone: those of its originals, which the manifests may name. */
+  readonly formerNamespaces: readonly string[];
   /** 0 if there is no such stack. */
   readonly revision: number;
   readonly isDeployed: boolean;
@@ -145,7 +147,9 @@ export async function readApplied(
   const found = await unlessMissing(connection.call(ControlService.getStack, { ref: stack }));
   // A short name may be the beginning of another stack's id.
   const current = found?.stack?.name.toLowerCase() === stack.toLowerCase() ? found : undefined;
-  const namespace = named ?? (current?.spec?.namespace || 'default');
+  const formerNamespaces = current?.stack?.origin?.namespaces ?? [];
+  const own = current?.spec?.namespace || 'default';
+  const namespace = named === undefined || formerNamespaces.includes(named) ? own : named;
   if (current?.spec !== undefined) requireApplied(current.spec, namespace);
   const { revision = 0, lastGoodRevision = 0, status, deployment } = current?.stack ?? {};
   const state = await readNamespace(connection, { stack, namespace, isDeployed: revision > 0 });
@@ -171,6 +175,7 @@ export async function readApplied(
     connection,
     stack,
     namespace,
+    formerNamespaces,
     revision,
     isDeployed: lastGoodRevision > 0,
     state,
@@ -182,7 +187,7 @@ export async function readApplied(
 /** The stack in which the given objects are replaced by `manifests`, or are deleted if there are none. */
 export function stackAfter(
   cli: Cli,
-  { stack, namespace, isDeployed, state, given, before }: AppliedStack,
+  { stack, namespace, formerNamespaces, isDeployed, state, given, before }: AppliedStack,
   manifests: readonly Manifest[],
 ): StackSpec {
   const { ignoresRoles } = before;
@@ -191,7 +196,7 @@ export function stackAfter(
     file: earlierFile,
     text: JSON.stringify(value),
   }));
-  const options = { stack, namespace, existing: state.existing, ignoresRoles };
+  const options = { stack, namespace, formerNamespaces, existing: state.existing, ignoresRoles };
   const converted = manifestStack(cli, [...manifests, ...texts], options, isDeployed);
   // Objects of other files keep their rotated data and their number of replicas.
   const spec = keepingData(

@@ -2,8 +2,6 @@
 import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
 import {
-  Availability,
-  NodeState,
   Volume,
   VolumeOperation,
   VolumeOperationKind,
@@ -14,9 +12,8 @@ import {
 } from '#proto';
 import type { Node, Snapshot, VolumeSpec } from '#proto';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { pendingBytesIn } from '../tasks/volume-location.ts';
-import { hostOf, nameOf, refused, requireIdle, sourceOf } from './data-requests.ts';
-import { diskObstacle } from './plan-operation.ts';
+import { nameOf, refused, requireIdle, sourceOf } from './data-requests.ts';
+import { nodeForClones } from './place-clones.ts';
 import { createVolume } from './write-volume.ts';
 
 /** The node that has the volume's snapshots. FAILED_PRECONDITION, UNAVAILABLE. */
@@ -98,25 +95,6 @@ export interface Clone {
   readonly node: Node | undefined;
 }
 
-function nodeForClone(tx: ReadTransaction, { source, node }: Clone, home: Node): Node {
-  const pendingBytes = pendingBytesIn([...tx.list('volume')]);
-  const obstacleOn = (one: Node): string | undefined => {
-    if (one.status?.state !== NodeState.READY || one.spec?.availability !== Availability.ACTIVE)
-      return `node ${hostOf(one)} is not ready and active`;
-    const { disk } = source;
-    return disk && diskObstacle(one, disk, disk.sizeBytes + pendingBytes(one));
-  };
-  const roomOn = (one: Node): number =>
-    (one.description?.volumeReport?.freeBytes ?? 0) - pendingBytes(one);
-  const others = [...tx.list('node')].toSorted((a, b) => roomOn(b) - roomOn(a));
-  const found = (node === undefined ? [home, ...others] : [node]).find((one) => !obstacleOn(one));
-  if (found !== undefined) return found;
-  const why = obstacleOn(node ?? home);
-  throw refused(
-    `volume ${nameOf(source)} cannot be cloned: ${why}${node ? '' : '; no other node can take it'}`,
-  );
-}
-
 /**
  * Creates a volume that gets a copy of another one's data. Clones with one `request` are taken at one moment, if their
  * originals have snapshots and are on one node.
@@ -131,7 +109,7 @@ export function beginClone(
   if (source.isFresh || isMissing(source, home))
     throw refused(`volume ${nameOf(source)} has no data to clone`);
   if (source.operation?.isStopping === true) requireIdle(source);
-  const node = nodeForClone(tx, clone, home);
+  const node = nodeForClones(tx, [source], [], clone.node);
   createVolume(tx, id, spec);
   const present = hasSnapshots(source) ? snapshotId(request.startedAtMs, 'copy', request.id) : '';
   const operation = VolumeOperation.create({

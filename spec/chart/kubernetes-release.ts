@@ -42,7 +42,8 @@ const dataOf = ({ spec, data }: StackSecret): Uint8Array =>
 
 /** Finds the release's own Secrets and ConfigMaps, and nothing else. */
 export function lookupIn({ secrets, configs }: ReleaseState, release: Release): Lookup {
-  const { name: releaseName, namespace = 'default' } = release;
+  const { namespace = 'default' } = release;
+  const releaseName = release.originalName || release.name;
   return ({ apiVersion, kind, namespace: asked, name }) => {
     const isSecret = kind === 'Secret';
     if (apiVersion !== 'v1' || !(isSecret || kind === 'ConfigMap')) return undefined;

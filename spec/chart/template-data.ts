@@ -9,6 +9,8 @@ import type { Values } from './values.ts';
 
 export interface Release {
   readonly name: string;
+  /** `.Release.Name` of a clone, whose claims and Services are named after its original. Unset or empty = `name`. */
+  readonly originalName?: string | undefined;
   /** `.Release.Namespace`. Default: `default`. */
   readonly namespace?: string | undefined;
   readonly revision: number;
@@ -98,7 +100,7 @@ export function templateData(
     Values: withAsMap(values),
     Chart: chartObject(chart.metadata, name, isRoot),
     Release: {
-      Name: release.name,
+      Name: release.originalName || release.name,
       Namespace: release.namespace ?? 'default',
       Service: format === 'compose' ? 'Tessera' : 'Helm',
       Revision: release.revision,

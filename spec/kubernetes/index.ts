@@ -33,6 +33,8 @@ export interface ManifestOptions {
   readonly stack: string;
   /** Unset = the one that the objects name, or `default`. */
   readonly namespace?: string | undefined;
+  /** For a clone: the namespaces of its originals. Objects that name one are in `namespace`. */
+  readonly formerNamespaces?: readonly string[];
   /** Unset without a cluster. */
   readonly existing?: Existing | undefined;
   /** Converts workloads that are bound to a role, although there is no Kubernetes API for them to call. */
@@ -234,7 +236,10 @@ export function convertManifests(
 ): ConvertedManifests {
   const report = new Report(options.switchOf);
   try {
-    const { converted, others } = selectObjects(readObjects(manifests, report), report);
+    const objects = readObjects(manifests, report).map((one) =>
+      options.formerNamespaces?.includes(one.namespace) === true ? { ...one, namespace: '' } : one,
+    );
+    const { converted, others } = selectObjects(objects, report);
     const namespace = namespaceOf(converted, options.namespace, report);
     const context = contextOf([...converted, ...others], namespace, options, report);
     const parts = convertObjects(context, options, report);

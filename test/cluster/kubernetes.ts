@@ -536,3 +536,25 @@ test('the values of a failed installation are not reused in silence', async (t) 
     /values of the failed.*--reset-values/,
   );
 });
+
+test('long: a clone takes the files of its original, and a release keeps its names', async (t) => {
+  const text = yamlOf([workload('web', { metadata: { namespace: 'live' } }), service('web')]);
+  const at = filesOf(t, {
+    'web.yaml': text,
+    'templates/all.yaml': deployment('web').replace(
+      'name: "web"',
+      'name: "{{ .Release.Name }}-web"',
+    ),
+  });
+  await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'site']);
+  await lab.tsctl(['stack', 'clone', 'site', 'trial']);
+  await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'trial']);
+  t.like(await specsOf('trial'), { trial_web: { labels: { 'io.kubernetes.namespace': 'trial' } } });
+  await lab.tsctl(['chart', 'install', 'blog', at(''), '-n', 'live', '--wait']);
+  await lab.tsctl(['stack', 'clone', 'blog', 'draft']);
+  await lab.tsctl(['chart', 'upgrade', 'draft', at('')]);
+  t.deepEqual(Object.keys(await specsOf('draft')), ['draft_blog-web']);
+  for (const name of ['trial', 'draft']) await lab.tsctl(['stack', 'rm', name]);
+  t.notRegex(await lab.tsctl(['network', 'ls']), /trial|draft/);
+  t.deepEqual(Object.keys(await specsOf('site')), ['site_web']);
+});

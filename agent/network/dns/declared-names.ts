@@ -18,7 +18,7 @@ export const isClusterName = (name: string): boolean =>
   name.endsWith('.cluster.local') || name.endsWith('.svc') || name.endsWith('.pod');
 
 /** `web` for web.NS, web.NS.svc and web.NS.svc.cluster.local; undefined for other names. */
-export function withoutNamespace({ namespace }: Zone, name: string): string | undefined {
+export function withoutNamespace(namespace: string, name: string): string | undefined {
   if (namespace === '') return undefined;
   const endings = [`.${namespace}.${domain}`, `.${namespace}.svc`, `.${namespace}`];
   const ending = endings.find((one) => name.endsWith(one));
@@ -150,9 +150,9 @@ export function declaredLookup(zone: Zone, name: string, type: number, asking: s
 }
 
 /** `10-0-1-5.NAMESPACE.pod.cluster.local` has the address that it spells, whether a task has it or not. */
-export function podLookup({ namespace }: Zone, name: string): Found {
+export function podLookup(namespaces: readonly string[], name: string): Found {
   const [, label = '', own] = /^([\da-f-]+)\.([^.]+)\.pod(?:\.cluster\.local)?$/.exec(name) ?? [];
-  if (own !== namespace) return undefined;
+  if (own === undefined || !namespaces.includes(own)) return undefined;
   const v4 = /^\d+(?:-\d+){3}$/.test(label) ? label.replaceAll('-', '.') : '';
   return orNone(recordsAt(addressed(v4, label.replaceAll('-', ':'))));
 }

@@ -119,13 +119,14 @@ export class NameTable {
     const answers = zones.map(({ zone, isGuest }): Found => {
       if (address !== undefined) return reverseLookup(zone, address);
       if (zone.namespace !== '' && name === serverName) return recordsAt(zone.gateway);
-      const pod = podLookup(zone, name);
+      const namespaces = [zone.namespace, ...(isGuest ? [] : zone.formerNamespaces)];
+      const pod = podLookup(namespaces, name);
       if (pod !== undefined) return pod;
       const lookup = (one: string): Found =>
         declaredLookup(zone, one, type, taskId) ?? forwardLookup(zone, one, taskId);
       // A guest names the namespace: `db` is never another namespace's database.
       const plain = isGuest ? forwardLookup(zone, name, taskId) : lookup(name);
-      const short = withoutNamespace(zone, name);
+      const [short] = namespaces.flatMap((one) => withoutNamespace(one, name) ?? []);
       return plain ?? (short === undefined ? undefined : lookup(short));
     });
     const isOurs =
@@ -155,6 +156,7 @@ export class NameTable {
     const zone = this.#zone(id);
     zone.name = now?.spec?.name ?? '';
     zone.namespace = now?.spec?.namespace ?? '';
+    zone.formerNamespaces = now?.formerNamespaces ?? [];
     zone.gateway = addressed(gatewaysOf(now).find((one) => !one.includes(':')) ?? '', '');
     zone.isIngress = now?.isIngress === true;
     zone.isInternal = now?.spec?.isInternal === true;

@@ -35,6 +35,8 @@ export class Zone {
   name = '';
   /** Empty = none. */
   namespace = '';
+  /** As in `Network`. */
+  formerNamespaces: readonly string[] = [];
   /** The name server's own addresses. */
   gateway: Addressed = { v4: undefined, v6: undefined };
   readonly services = new Map<string, NamedService>();

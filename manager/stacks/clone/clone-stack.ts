@@ -16,6 +16,7 @@ import { isUnscheduledJob } from '../../tasks/job-config.ts';
 import { isMountedAnywhere } from '../../tasks/volume-location.ts';
 import { slotMounting } from '../../volumes/claims.ts';
 import { nameOf, refused } from '../../volumes/data-requests.ts';
+import { nodeForClones } from '../../volumes/place-clones.ts';
 import { beginClone } from '../../volumes/snapshot-requests.ts';
 import { servicesOfStack } from '../apply-stack.ts';
 import type { Surroundings } from '../apply-stack.ts';
@@ -24,7 +25,8 @@ import { isInProgress } from '../deployment-outcome.ts';
 import { hiddenValuesOf } from '../stack-revisions.ts';
 import { volumesOfStack } from '../stack-snapshots.ts';
 import { runStateOf, stopServices, withRunState } from '../stop-stack.ts';
-import { groupCopies, nodeForGroup } from './place-clones.ts';
+import { createNamespace } from './clone-namespace.ts';
+import { groupCopies } from './group-copies.ts';
 import { planClone } from './plan-clone.ts';
 import type { ClonePlan } from './plan-clone.ts';
 import { rewriteForClone, withHosts } from './rewrite-spec.ts';
@@ -106,7 +108,8 @@ function beginCopies(
   });
   const request = { id: newId(random), startedAtMs: nowMs, stack };
   for (const group of groupCopies(copies, services)) {
-    const node = nodeForGroup(tx, group);
+    const sources = group.copies.map(({ source }) => source);
+    const node = nodeForClones(tx, sources, group.tasks);
     for (const copy of group.copies) beginClone(tx, { ...copy, snapshot: '', node }, request);
   }
   return copies.map(({ id }) => id);
@@ -159,6 +162,7 @@ export function cloneStack(
   const rewritten = rewriteForClone(plan.spec, name, origin);
   const spec = checkedStack(rewritten.spec);
   requireNothingTaken(tx, plan, spec);
+  const namespaces = createNamespace(tx, name, origin, newId(surroundings.random));
   const volumeIds = beginCopies(tx, plan, spec, surroundings);
   const services = plan.services.map((one, at) => [spec.services[at]?.name ?? '', one] as const);
   const deployment = {
@@ -191,7 +195,7 @@ export function cloneStack(
   return {
     stackId,
     volumeIds,
-    changes: changes.map((one) => ({ ...one, kind: CREATED })),
+    changes: [...namespaces, ...changes].map((one) => ({ ...one, kind: CREATED })),
     warnings: [
       ...plan.warnings,
       ...rewritten.warnings,

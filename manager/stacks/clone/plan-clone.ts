@@ -4,6 +4,7 @@ import { MountKind, NetworkSpec, StackOrigin, StackSecret, StackSpec } from '#pr
 import { isHostSocket, isStandalone } from '#proto';
 import type { CloneStackRequest, Mount, Service, ServiceSpec, Stack, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
+import { namespaceNetwork } from '#spec/namespace';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import { isNodeNetwork, quoted } from '#spec/validation';
 import type { FileKind } from '../../objects/refs.ts';
@@ -57,11 +58,18 @@ class Planner {
   readonly #tx: ReadTransaction;
   readonly #from: string;
   readonly #request: CloneStackRequest;
+  readonly #hasNamespace: boolean;
 
-  constructor(tx: ReadTransaction, from: string, request: CloneStackRequest) {
+  constructor(tx: ReadTransaction, from: StackSpec, request: CloneStackRequest) {
     this.#tx = tx;
-    this.#from = from;
+    this.#from = from.name;
     this.#request = request;
+    this.#hasNamespace = from.namespace !== '';
+    if (this.#hasNamespace) this.#replaceNamespace(namespaceNetwork(from.namespace));
+  }
+
+  #replaceNamespace(network: string): void {
+    this.names.set(nameKey('network', network), namespaceNetwork(this.#request.name));
   }
 
   /** `shop_db`, and also a fixed name `db`, become `staging_db`. */
@@ -80,7 +88,9 @@ class Planner {
 
   addNetwork(spec: NetworkSpec): string {
     if (spec.namespace !== '')
-      throw refused(`network ${spec.name} has a Kubernetes namespace, which cannot be cloned`);
+      throw refused(
+        `network ${spec.name} has a Kubernetes namespace, which is cloned only with manifests: if both may use it, add --share ${spec.name}`,
+      );
     this.networks.set(spec.name, spec);
     return this.rename('network', spec.name);
   }
@@ -106,7 +116,7 @@ class Planner {
 
   #attach({ name }: ServiceSpec, network: string): void {
     if (network === 'host') this.#requireShared(network, `${name} is on the network`);
-    if (isNodeNetwork(network) || this.networks.has(network)) return;
+    if (isNodeNetwork(network) || this.names.has(nameKey('network', network))) return;
     if (this.#isShared(network)) {
       this.warnings.add(
         `on network ${network} the clone has no aliases, and the original's names lead to the original`,
@@ -114,6 +124,13 @@ class Planner {
       return;
     }
     const found = this.#tx.byName('network', network)?.spec;
+    if (this.#hasNamespace && network === namespaceNetwork(found?.namespace ?? '')) {
+      this.#replaceNamespace(network);
+      this.warnings.add(
+        `the clone does not reach namespace ${found?.namespace}: --share ${network} joins it`,
+      );
+      return;
+    }
     const own = this.addNetwork(NetworkSpec.create({ ...found, name: network, labels: {} }));
     this.warnings.add(
       `network ${own} takes the place of the external network ${network}, whose other services the clone does not reach: --share ${network} joins it`,
@@ -192,8 +209,21 @@ function hostsOf({ services }: StackSpec, request: CloneStackRequest): Map<strin
   return new Map([...all].map((host) => [host, chosen.get(host) ?? hostFor(host, request.name)]));
 }
 
+/** The other stacks with Services in the stack's namespace. */
+function neighboursOf(tx: ReadTransaction, { name, namespace }: StackSpec): readonly string[] {
+  const network = tx.byName('network', namespaceNetwork(namespace));
+  if (network === undefined) return [];
+  return [...tx.byIndex('service', 'network', network.id)]
+    .filter(({ spec }) => spec?.task?.networks[0]?.network === network.id)
+    .flatMap(({ spec }) => (spec?.endpoint?.dnsNames.length ? (spec.labels[stackLabel] ?? []) : []))
+    .filter((other) => other !== name);
+}
+
 /** A clone of a clone is deployed from the files of the first original, so its names are followed through. */
-function originOf({ name, origin }: Stack, own: Omit<StackOrigin, 'stack'>): StackOrigin {
+function originOf(
+  { name, origin }: Stack,
+  own: Omit<StackOrigin, 'stack' | 'release'>,
+): StackOrigin {
   const names = Object.entries(origin?.names ?? {}).flatMap(([key, between]) => {
     const next = own.names[nameKey(key.split(' ')[0] as ObjectType, between)];
     return next === undefined ? [] : [[key, next] as const];
@@ -207,6 +237,10 @@ function originOf({ name, origin }: Stack, own: Omit<StackOrigin, 'stack'>): Sta
     hosts: { ...own.hosts, ...Object.fromEntries(hosts) },
     ports: [...new Set([...own.ports, ...(origin?.ports ?? [])])],
     shared: own.shared,
+    ...(own.namespaces.length > 0 && {
+      namespaces: [...own.namespaces, ...(origin?.namespaces ?? [])],
+      release: origin?.release || name,
+    }),
   });
 }
 
@@ -217,20 +251,22 @@ export function planClone(
   request: CloneStackRequest,
 ): ClonePlan {
   const deployed = StackSpec.decode(findStackRevision(tx, stack, stack.revision).spec);
-  if (deployed.namespace !== '')
-    throw refused(
-      `stack ${stack.name} was made from Kubernetes manifests, and cannot be cloned: deploy them in another namespace, and copy the data with 'tsctl volume clone VOLUME NAME'`,
-    );
-  const planner = new Planner(tx, stack.name, request);
+  const { namespace } = deployed;
+  const planner = new Planner(tx, deployed, request);
   const all = servicesOfStack(tx, stack.name).filter(({ isRemoving }) => !isRemoving);
   const services = all.filter(({ spec }) => !isStandalone(spec?.task));
   for (const { spec } of all.filter((one) => !services.includes(one)))
     planner.warnings.add(`container ${spec?.name} is left out, because its files cannot be cloned`);
   for (const { spec } of tx.list('network'))
-    if (spec?.labels[stackLabel] === stack.name) planner.addNetwork(spec);
+    if (spec?.labels[stackLabel] === stack.name && spec.name !== namespaceNetwork(spec.namespace))
+      planner.addNetwork(spec);
   for (const volume of volumesOfStack(tx, stack.name)) planner.addVolume(volume);
   const specs = services.flatMap(({ spec }) => (spec === undefined ? [] : withNames(tx, spec)));
   for (const one of [...specs, ...deployed.tests, ...deployed.hooks]) planner.addService(one);
+  for (const other of neighboursOf(tx, deployed))
+    planner.warnings.add(
+      `the clone does not reach the Services of stack ${other}, which stays in namespace ${namespace}`,
+    );
   const { obstacles, shared, names } = planner;
   if (obstacles.size > 0)
     throw refused(
@@ -258,6 +294,7 @@ export function planClone(
     hosts: Object.fromEntries(hostsOf(spec, request)),
     ports: specs.flatMap(({ endpoint }) => endpoint?.ports.map((one) => one.publishedPort) ?? []),
     shared: [...shared],
+    namespaces: namespace === '' ? [] : [namespace],
   });
   return { spec, services, volumes, origin, warnings: [...planner.warnings] };
 }

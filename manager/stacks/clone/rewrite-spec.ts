@@ -6,11 +6,14 @@ import { MountKind, PreemptionPolicy, Role } from '#proto';
 import type {
   AffinityTerm,
   ContainerSpec,
+  Expression,
   FileReference,
   Mount,
   NetworkAttachmentConfig,
+  NetworkPolicy,
   NetworkSpec,
   Placement,
+  PolicyRules,
   Route,
   ServiceAffinity,
   ServiceSpec,
@@ -23,7 +26,7 @@ import type {
   VolumeStorage,
 } from '#proto';
 import { stackLabel } from '#scheduler';
-import { policyLabel } from '#spec/namespace';
+import { namespaceLabel, namespaceNetwork, policies, policyLabel } from '#spec/namespace';
 import { sharingLabel } from '#spec/stack-label';
 import { authServerOf } from '../../store/route-keys.ts';
 
@@ -68,6 +71,7 @@ class Rewriter {
     return {
       ...spec,
       name: this.#name,
+      namespace: this.#namespace(spec.namespace),
       labels: this.#labels(spec.labels),
       services: spec.services.map((one) => this.#service(one)),
       tests: spec.tests.map((one) => this.#service(one)),
@@ -87,21 +91,28 @@ class Rewriter {
     return name === this.#origin.stack ? this.#name : name;
   }
 
+  #namespace(name: string): string {
+    return this.#origin.namespaces.includes(name) ? this.#name : name;
+  }
+
   #labelValue(value: string, key: string): string {
     if (key === stackLabel || key === 'com.docker.compose.project') return this.#stackName(value);
+    if (key === namespaceLabel) return this.#namespace(value);
     return key === 'service.name' ? this.#renamed('service', value) : value;
   }
 
-  /** Nothing of a clone is lent to other stacks, outlives it, or is found by the original's proxy. */
+  /** Nothing of a clone is lent to other stacks or namespaces, outlives its data, or is found by the original's proxy. */
   #labels(labels: Labels): Labels {
     const isForProxy = (key: string): boolean => /^traefik\./i.test(key);
     if (Object.keys(labels).some(isForProxy))
       this.warnings.add(
         "Traefik's labels are left out: a Traefik would send the original's requests to the clone",
       );
-    const kept = Object.entries(labels).filter(
-      ([key]) => key !== sharingLabel && key !== policyLabel && !isForProxy(key),
-    );
+    const kept = Object.entries(labels).filter(([key, value]) => {
+      if (key === namespaceLabel) return this.#namespace(value) === this.#name;
+      if (key === policyLabel) return value === policies.withVolumes;
+      return key !== sharingLabel && !isForProxy(key);
+    });
     return mapValues(Object.fromEntries(kept), (value, key) => this.#labelValue(value, key));
   }
 
@@ -149,7 +160,10 @@ class Rewriter {
         `${name}: port ${closed.map((one) => one.publishedPort || one.targetPort).join(', ')} is not published`,
       );
     const isSuspended = job?.schedule?.isSuspended === true || !this.#resumed.has(name);
-    const isOnShared = task?.networks.some(({ network }) => this.#isShared(network)) === true;
+    // In another namespace, a service has no DNS names anyway.
+    const isOnShared = task?.networks.some(
+      ({ network }) => this.#isShared(network) && !this.#isOtherNamespace(network),
+    );
     return {
       ...spec,
       task: task && this.#task(name, task),
@@ -157,7 +171,7 @@ class Rewriter {
         ...endpoint,
         ports: ports.filter((one) => !closed.includes(one)),
         // They would be names on each of its networks.
-        dnsNames: isOnShared ? [] : endpoint.dnsNames,
+        dnsNames: isOnShared === true ? [] : endpoint.dnsNames,
       },
       job: job && { ...job, schedule: job.schedule && { ...job.schedule, isSuspended } },
       allowFrom: spec.allowFrom.map((one) => this.#renamed('service', one)),
@@ -166,12 +180,41 @@ class Rewriter {
         service: this.#renamed('service', one.service),
       })),
       routes: spec.routes.map((one) => this.#route(one)),
+      networkPolicies: spec.networkPolicies.map((one) => this.#policy(one)),
       dockerNotes: undefined,
     };
   }
 
   #isShared(network: string): boolean {
     return this.#origin.shared.includes(network);
+  }
+
+  #isOtherNamespace(network: string): boolean {
+    return this.#origin.namespaces.length > 0 && network.endsWith(namespaceNetwork(''));
+  }
+
+  #policy(policy: NetworkPolicy): NetworkPolicy {
+    const rewritten = (given: PolicyRules | undefined): PolicyRules | undefined =>
+      given && {
+        rules: given.rules.map((rule) => ({
+          ...rule,
+          peers: rule.peers.map((peer) => ({ ...peer, labels: this.#expressions(peer.labels) })),
+        })),
+      };
+    const { tasks, ingress, egress } = policy;
+    return {
+      ...policy,
+      tasks: this.#expressions(tasks),
+      ingress: rewritten(ingress),
+      egress: rewritten(egress),
+    };
+  }
+
+  #expressions(expressions: readonly Expression[]): readonly Expression[] {
+    return expressions.map((one) => ({
+      ...one,
+      values: one.values.map((value) => this.#labelValue(value, one.key)),
+    }));
   }
 
   #route(route: Route): Route {
@@ -200,11 +243,15 @@ class Rewriter {
   }
 
   #task(service: string, task: TaskSpec): TaskSpec {
+    const networks = task.networks.map((one) => this.#attachment(service, one));
     return {
       ...task,
       containers: task.containers.map((one) => this.#container(service, one)),
       initContainers: task.initContainers.map((one) => this.#container(service, one)),
-      networks: task.networks.map((one) => this.#attachment(service, one)),
+      // Several namespaces may have become the clone's.
+      networks: networks.filter(
+        (one) => networks.find(({ network }) => network === one.network) === one,
+      ),
       placement: task.placement && this.#placement(task.placement),
     };
   }
@@ -214,7 +261,10 @@ class Rewriter {
    * and leaves a database that happens to be called `shop_db` alone.
    */
   #attachment(service: string, given: NetworkAttachmentConfig): NetworkAttachmentConfig {
-    const network = this.#renamed('network', given.network);
+    const isFormer = this.#origin.namespaces.map(namespaceNetwork).includes(given.network);
+    const network = isFormer
+      ? namespaceNetwork(this.#name)
+      : this.#renamed('network', given.network);
     if (this.#isShared(network)) return { ...given, aliases: [], addresses: [] };
     if (!this.#formerNames.has(nameKey('network', network))) return given;
     const former = this.#formerNames.get(nameKey('service', service));
@@ -301,10 +351,7 @@ class Rewriter {
       selector && {
         ...selector,
         labels: mapValues(selector.labels, (value, key) => this.#labelValue(value, key)),
-        expressions: selector.expressions.map((one) => ({
-          ...one,
-          values: one.values.map((value) => this.#labelValue(value, one.key)),
-        })),
+        expressions: this.#expressions(selector.expressions),
       }
     );
   }

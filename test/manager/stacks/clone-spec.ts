@@ -179,6 +179,18 @@ test('volumes lose their backups and networks their subnets; hooks and tests are
     });
 });
 
+test("a cloned claim is not offered to the original's namespace, and passwords stay with the data", (t) => {
+  const policy = { 'helm.sh/resource-policy': 'keep-with-volumes' };
+  const labels = { 'io.kubernetes.namespace': 'prod' };
+  const secret = proto.SecretSpec.create({ name: 'shop_key', labels: policy });
+  const { spec } = rewrite({
+    volumes: [proto.VolumeSpec.create({ name: 'pgdata', labels })],
+    secrets: [proto.StackSecret.create({ spec: secret })],
+  });
+  t.deepEqual(spec.volumes[0]?.labels, { [stackLabel]: 'staging' });
+  t.like(spec.secrets[0]?.spec?.labels, policy);
+});
+
 test('a schedule is suspended until somebody resumes it', (t) => {
   const schedule = proto.JobSchedule.create({ cron: '@daily' });
   const services = [web({ service: { job: proto.JobConfig.create({ schedule }) } })];
@@ -190,9 +202,8 @@ test('a schedule is suspended until somebody resumes it', (t) => {
 /** By message: the fields that a clone changes or checks, and after the bar those that it keeps. */
 const decided = {
   StackSpec: 'name labels services networks volumes secrets configs tests namespace hooks | chart',
-  ServiceSpec: `name labels task endpoint allowFrom job dependsOn routes dockerNotes | replicated global
-    replicatedJob globalJob update rollback disruption startOrder volumeLoss autoscale automaticUpdate
-    networkPolicies`,
+  ServiceSpec: `name labels task endpoint allowFrom job dependsOn routes dockerNotes networkPolicies | replicated global
+    replicatedJob globalJob update rollback disruption startOrder volumeLoss autoscale automaticUpdate`,
   EndpointSpec: 'ports dnsNames | mode sessionAffinitySeconds portMap',
   JobConfig: 'schedule | backoffLimit deadlineMs ttlMs isRestartDisabled',
   Route: `host redirect requestHeaders responseHeaders basicAuthSecret forwardAuth certificateSecret | path

@@ -7,6 +7,7 @@ import { endOperation, failOperation } from '#manager/volumes/plan-operation';
 import { storeVersion } from '#manager/store/stored-versions';
 import { aGrant } from '../../_support/callers.ts';
 import { refusal } from '../../_support/control.ts';
+import { convert, object, service, workload } from '../../_support/manifests.ts';
 import { StackWorld, stackService } from '../../_support/stack-world.ts';
 import {
   BIND,
@@ -155,11 +156,97 @@ test('a clone takes over no volume, secret or slot that exists', async (t) => {
   t.regex(await clone('e'), /^ALREADY_EXISTS: secret e_key/);
 });
 
-test('a stack of Kubernetes manifests is refused', async (t) => {
+/** A StatefulSet with a claim, a policy and a Service, which names the namespace b too. */
+function manifests(stack: string, namespace: string): proto.StackSpec {
+  const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'] } };
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+  const containers = [{ name: 'db', image: 'db:1', args: ['db.a.svc', 'x.b.svc'], volumeMounts }];
+  const spec = { serviceName: 'db', volumeClaimTemplates: [claim] };
+  const policy = { podSelector: {}, ingress: [{ from: [{ podSelector: {} }] }] };
+  const objects = [
+    workload('db', { kind: 'StatefulSet', spec, pod: { containers } }),
+    service('db', { ports: [{ port: 5432 }] }),
+    object('NetworkPolicy', 'own', { spec: policy }),
+  ];
+  const existing = { secrets: [], configs: [], volumes: [], namespaces: ['a', 'b'] };
+  return { ...convert(objects, { stack, namespace, existing }).spec, namespace };
+}
+
+async function withManifests(): Promise<TwoStacks> {
   const world = await TwoStacks.make();
-  await world.must(root, 'deployStack', { spec: { ...aWholeStack('a', []), namespace: 'a' } });
+  for (const namespace of ['a', 'b']) {
+    const [name, labels] = [`${namespace}_namespace`, labelsOf(namespace)];
+    const spec = proto.NetworkSpec.create({ name, namespace, labels, isInternal: true });
+    await world.must(root, 'createNetwork', { spec });
+  }
+  await world.must(root, 'deployStack', { spec: manifests('a', 'a') });
   await world.finish('a');
-  t.regex(await world.ask(root, 'cloneStack', request), /^FAILED_PRECONDITION: .* Kubernetes/);
+  await world.store.update((tx) => {
+    const labels = { ...labelsOf('a'), 'io.kubernetes.namespace': 'a' };
+    const spec = proto.VolumeSpec.create({ name: 'a_data-db-0', labels });
+    if (tx.byName('volume', spec.name) === undefined)
+      tx.create('volume', proto.Volume.create({ id: 'claim', spec }));
+  });
+  await world.place('a_data-db-0');
+  return world;
+}
+
+const networksOf = (world: TwoStacks, name: string) =>
+  world
+    .service(name)
+    .spec?.task?.networks.map((one) => world.store.view((tx) => tx.get('network', one.network)));
+
+test('a clone of Kubernetes manifests has a namespace of its own, also after a deployment', async (t) => {
+  const world = await withManifests();
+  const requireApart = (): void => {
+    const { spec } = world.service('c_db');
+    t.is(networksOf(world, 'c_db')?.length, 1);
+    t.like(networksOf(world, 'c_db'), [
+      { spec: { name: 'c_namespace', namespace: 'c', isInternal: true }, formerNamespaces: ['a'] },
+    ]);
+    t.like(spec, {
+      endpoint: { dnsNames: [{ name: 'db' }] },
+      task: { containers: [{ mounts: [{ source: 'c_data-db-{{.Task.Index}}' }] }] },
+    });
+    t.regex(JSON.stringify(spec?.networkPolicies), /io.kubernetes.namespace"[^}]*\["c"\]/);
+    for (const one of [spec, volumeOf(world, 'c_data-db-0')?.spec])
+      t.is(one?.labels['io.kubernetes.namespace'], 'c');
+  };
+  const { warnings } = (await world.must(root, 'cloneStack', request)) as CloneStackResponse;
+  t.regex(warnings.join(), /--share b_namespace/);
+  requireApart();
+  t.is(volumeOf(world, 'c_data-db-0')?.operation?.sourceId, volumeOf(world, 'a_data-db-0')?.id);
+  await world.store.update((tx) => {
+    for (const volume of tx.list('volume')) tx.update('volume', endOperation(volume));
+  });
+  for (const namespace of ['c', 'a']) {
+    await world.finish('c');
+    await world.must(root, 'deployStack', { spec: manifests('c', namespace) });
+    requireApart();
+  }
+});
+
+test("a clone joins other namespaces when asked, and never the original's or one that is in use", async (t) => {
+  const world = await withManifests();
+  const clone = (more: object) => world.ask(root, 'cloneStack', { ...request, ...more });
+  t.regex(await clone({ shared: ['a_namespace'] }), /^INVALID_ARGUMENT: --share "a_namespace"/);
+  t.regex(await clone({ name: 'C_1' }), /invalid namespace/);
+  const labels = { 'io.kubernetes.namespace': 'd' };
+  await world.must(root, 'createVolume', { spec: proto.VolumeSpec.create({ name: 'x', labels }) });
+  t.regex(await clone({ name: 'd' }), /^ALREADY_EXISTS: namespace d/);
+  t.is(await clone({ shared: ['b_namespace'] }), 'accepted');
+  t.deepEqual(
+    networksOf(world, 'c_db')?.map((one) => one?.spec?.name),
+    ['c_namespace', 'b_namespace'],
+  );
+  t.is(world.service('c_db').spec?.endpoint?.dnsNames.length, 1);
+});
+
+test('secrets are not cloned for a caller who may not read them', async (t) => {
+  const world = await TwoStacks.make();
+  await world.deployed(root, aStackService('a_web', on('a_net'), reading('secrets', 'a_key')));
+  const reader = await world.caller(aGrant(Role.OPERATOR, 'a'), aGrant(Role.DEPLOYER, 'c'));
+  t.regex(await world.ask(reader, 'cloneStack', request), /^PERMISSION_DENIED/);
 });
 
 test('routes never take a host that is served', async (t) => {

@@ -452,6 +452,26 @@ test('in a namespace every name has four forms, and unknown names of the cluster
     t.is(front().ask(name), 'forward');
 });
 
+test("in a clone, the original's namespace leads to the clone, but not for its guests", (t) => {
+  const network = aNetwork('front', '10.0.0.1', { namespace: 'staging' });
+  const world = new World({
+    networks: [{ ...network, formerNamespaces: ['prod'] }],
+    services: [
+      service('front', 'db', { address: '10.0.0.2', ...dbNames }),
+      service('front', 'guest', { isGuest: true }),
+    ],
+    endpoints: [
+      task('front', 'me', '10.0.0.9', { serviceId: 'client', nodeId: 'n1' }),
+      task('front', 'g1', '10.0.0.8', { serviceId: 'guest', nodeId: 'n1' }),
+    ],
+  });
+  for (const ending of ['.prod', '.prod.svc', full, '.staging.svc'])
+    t.deepEqual(world.records(`pg${ending}`), ['A 10.0.0.2']);
+  t.deepEqual(world.records('10-0-0-5.prod.pod.cluster.local'), ['A 10.0.0.5']);
+  t.deepEqual(world.records(`pg${full}`, 'A', '10.0.0.8'), []);
+  t.deepEqual(world.records('pg.staging', 'A', '10.0.0.8'), ['A 10.0.0.2']);
+});
+
 test('a headless name has the ready tasks, or all, and names them from 0', (t) => {
   const world = prod();
   t.deepEqual(world.records('ready'), ['A 10.0.0.21']);
