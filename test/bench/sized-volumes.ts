@@ -101,7 +101,7 @@ async function snapshotAndStandby(lab: Lab): Promise<Row[]> {
   const inVolume = (script: string): Promise<string> =>
     lab.tsctl(['exec', 'large', 'sh', '-ec', `cd /data; ${script}`], { deadlineMs });
   await inVolume(
-    'head -c 64M /dev/urandom >part; for at in $(seq 79); do cat part | cat >$at; done; sync -f .',
+    'head -c 64m /dev/urandom >part; for at in $(seq 79); do cat part | cat >$at; done; sync -f .',
   );
   const tookMs: number[] = [];
   const timeOf = async (args: readonly string[]): Promise<number> => {
@@ -110,7 +110,7 @@ async function snapshotAndStandby(lab: Lab): Promise<Row[]> {
     return performance.now() - startedAtMs;
   };
   for (let round = 0; round < 9; round++) {
-    await inVolume('head -c 1M /dev/urandom >changed');
+    await inVolume('head -c 1m /dev/urandom >changed');
     // Less the start of tsctl and its connection.
     tookMs.push(
       (await timeOf(['volume', 'snapshot', 'create', 'large', `s${round}`])) -
