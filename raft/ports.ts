@@ -1,4 +1,4 @@
-import type { Entry, Membership, SnapshotMeta } from './types.ts';
+import type { Entry, MemberId, Membership, SnapshotMeta } from './types.ts';
 import type { RaftMessage } from './message.ts';
 
 /** Clock and randomness are interfaces, so that a whole cluster can be simulated from one seed. */
@@ -35,6 +35,11 @@ export interface Transport {
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void>;
+  /**
+   * Whether the process of a silent member still exists, for example because its kernel accepts a connection. Such a member gets
+   * `slowPeerMs` before it counts as lost. Never rejects.
+   */
+  isAlive?(id: MemberId): Promise<boolean>;
 }
 
 /**
@@ -115,8 +120,8 @@ export interface Observer {
   /** A snapshot did not reach a peer that needs it; retried while the peer responds. `DATA_LOSS`: it is damaged on this disk. */
   snapshotNotSent?(event: { readonly to: number; readonly error: unknown }): void;
   /**
-   * This leader tried to transfer leadership because its disk or event loop has stalled. `to`: the chosen successor, 0 if there
-   * was none; `isDone`: whether this member is no longer the leader.
+   * This leader tried to transfer leadership because its disk or event loop has stalled. `to`: the chosen successor, 0 if none
+   * was faster; `isDone`: whether this member is no longer the leader.
    */
   handedOver?(event: {
     readonly reason: 'slow-disk' | 'late-loop';

@@ -140,36 +140,33 @@ function becomeLeader(state: CoreState): void {
 
 /** Leader: steps down after an election timeout without responses from a majority (thesis §6.2). */
 export function checkQuorum(state: CoreState): void {
-  if (hasMajority(state.memberships.voterSets, (id) => state.isActive(id))) return;
+  const isThere = (id: MemberId): boolean =>
+    state.isActive(id) || state.now < (state.progress.get(id)?.excusedUntil ?? 0);
+  if (hasMajority(state.memberships.voterSets, isThere)) return;
   becomeFollower(state, state.term, 0);
 }
 
-/** Leader: whether the other voters have a majority without it. */
-function canBeReplaced(state: CoreState): boolean {
-  const isOtherActive = (id: MemberId): boolean => id !== state.id && state.isActive(id);
-  return state.role === 'leader' && hasMajority(state.memberships.voterSets, isOtherActive);
+/** A silent member is only slow: waits another election timeout for it. */
+export function excuse(state: CoreState, id: MemberId): void {
+  const progress = state.progress.get(id);
+  if (progress !== undefined) progress.excusedUntil = state.now + state.options.electionTicks;
+  else if (id === state.leaderId) state.patientUntil = state.now + state.electionTimeout;
 }
 
 /**
- * Leader: the most up-to-date active voter that will stay a voter. 0 if there is none, or if the others need this member's vote,
- * which it may not be able to write.
+ * Leader: the most up-to-date of the active voters that are fit and will stay voters. 0 if there is none, or if they need the vote
+ * of another member, which may not be able to write it.
  */
-export function successor(state: CoreState): MemberId {
-  if (!canBeReplaced(state)) return 0;
+export function successor(state: CoreState, isFit: (id: MemberId) => boolean): MemberId {
+  const isAble = (id: MemberId): boolean => id !== state.id && state.isActive(id) && isFit(id);
+  if (state.role !== 'leader' || !hasMajority(state.memberships.voterSets, isAble)) return 0;
   let best: MemberId = 0;
   let bestMatch = -1;
   for (const id of state.memberships.voterSets[0] ?? []) {
     const match = state.progress.get(id)?.match ?? -1;
-    if (id === state.id || !state.isActive(id) || match <= bestMatch) continue;
+    if (!isAble(id) || match <= bestMatch) continue;
     best = id;
     bestMatch = match;
   }
   return best;
-}
-
-/** Leader: steps down if the others have a majority without it. */
-export function stepDown(state: CoreState): boolean {
-  if (!canBeReplaced(state)) return false;
-  becomeFollower(state, state.term, 0);
-  return true;
 }

@@ -23,6 +23,8 @@ export class Progress {
   state: 'probe' | 'replicate' | 'snapshot' = 'probe';
   /** Tick of the last message from the peer. */
   activeTick: number;
+  /** Until this tick the peer is only slow, and counts for the leader's quorum check. */
+  excusedUntil = 0;
   /** Whether the peer has responded to this leader. */
   hasAnswered = false;
   /** Highest commit index sent. */

@@ -9,7 +9,7 @@ import { sendAppend, sendAppends, sendCommits } from './replication.ts';
 import { advanceReads, sendHeartbeats } from './reads.ts';
 import { assert } from '../assert.ts';
 import { campaign, checkQuorum, countOwnVote, isPromotable } from './election.ts';
-import { stepDown, successor } from './election.ts';
+import { excuse, successor } from './election.ts';
 import { checkCoreOptions } from './options.ts';
 import { CoreState } from './state.ts';
 import { decodeMembership } from './membership.ts';
@@ -145,7 +145,7 @@ export class RaftCore {
     state.now++;
     if (state.role !== 'leader') {
       const isDue = state.now - state.electionStart >= state.electionTimeout;
-      if (isDue && isPromotable(state)) campaign(state);
+      if (isDue && state.now >= state.patientUntil && isPromotable(state)) campaign(state);
       return;
     }
     checkQuorum(state);
@@ -219,19 +219,21 @@ export class RaftCore {
   }
 
   /**
-   * Leader: the best successor, i.e. the most up-to-date active voter. 0 if there is none, or if the others could not elect it
-   * without this member's vote.
+   * Leader: the best successor, i.e. the most up-to-date active voter that is fit. 0 if there is none, or if those that are fit
+   * have no majority.
    */
-  successor(): MemberId {
-    return successor(this.#state);
+  successor(isFit: (id: MemberId) => boolean): MemberId {
+    return successor(this.#state, isFit);
   }
 
-  /**
-   * Leader: steps down without a chosen successor. Returns false without effect if the others could not elect a leader without
-   * this member.
-   */
-  stepDown(): boolean {
-    return stepDown(this.#state);
+  /** Leader: up to which index each other member has stored the log. */
+  get peers(): ReadonlyMap<MemberId, { readonly match: number }> {
+    return this.#state.progress;
+  }
+
+  /** Reports that a silent member is slow, not lost. For an election timeout, its silence causes no election. */
+  excuse(id: MemberId): void {
+    excuse(this.#state, id);
   }
 
   /** Leader: reports whether the peer has stored a snapshot that was requested by `Ready.messages`. */

@@ -54,6 +54,7 @@ function enterTerm(state: CoreState, term: number): void {
 function leaveRole(state: CoreState): void {
   state.electionStart = state.now;
   state.electionTimeout = state.drawElectionTimeout();
+  state.patientUntil = 0;
   state.progress.clear();
   state.reads.drop();
   state.rounds.clear();

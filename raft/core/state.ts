@@ -43,6 +43,8 @@ export class CoreState {
   /** Randomized for each election. */
   electionTimeout: number;
   heartbeatAt = 0;
+  /** Followers: no election before this tick, because the leader is only slow. */
+  patientUntil = 0;
 
   /** Votes in the current election; candidates only. */
   readonly votes = new Map<MemberId, boolean>();

@@ -7,7 +7,7 @@ import { WritePace } from './write-pace.ts';
 /** Implements `Disk` on a directory, which is created if it does not exist. Only one process may use it at a time. */
 export function nodeDisk(directory: string): Disk {
   const at = (path: string): string => join(directory, path);
-  const pace = new WritePace();
+  const pace = { rule: new WritePace(), lastAtMs: 0 };
   return {
     async list(path) {
       try {
@@ -38,7 +38,13 @@ export function nodeDisk(directory: string): Disk {
 
 type Handle = Awaited<ReturnType<typeof openFile>>;
 
-function nodeFile(handle: Handle, path: string, pace: WritePace | undefined): DiskFile {
+interface Pace {
+  readonly rule: WritePace;
+  /** When the last write ended. */
+  lastAtMs: number;
+}
+
+function nodeFile(handle: Handle, path: string, pace: Pace | undefined): DiskFile {
   return {
     write: (bytes, offset) =>
       named(
@@ -66,14 +72,15 @@ async function writePaced(
   handle: Handle,
   bytes: Uint8Array,
   offset: number,
-  pace: WritePace,
+  pace: Pace,
 ): Promise<void> {
-  // For a closed file the handle throws the usual error.
-  const isInPlace = handle.fd >= 0 && pace.isInPlace(bytes.length);
   const startedAt = performance.now();
+  // For a closed file the handle throws the usual error.
+  const isInPlace = handle.fd >= 0 && pace.rule.isInPlace(bytes.length, startedAt - pace.lastAtMs);
   if (isInPlace) writeAllInPlace(handle.fd, bytes, offset);
   else await writeAll(handle, bytes, offset);
-  pace.took(performance.now() - startedAt, isInPlace);
+  pace.lastAtMs = performance.now();
+  pace.rule.took(pace.lastAtMs - startedAt, isInPlace);
 }
 
 function writeAllInPlace(fd: number, bytes: Uint8Array, offset: number): void {

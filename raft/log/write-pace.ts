@@ -3,6 +3,8 @@ const BLOCKING_BYTES_MAX = 4_096;
 /** The disk counts as fast after this many consecutive writes within this time. */
 const FAST_WRITES = 32;
 const FAST_MS = 1;
+/** After a longer time without a write, another program may have made the disk slow. */
+const IDLE_MS = 20;
 /** A slower synchronous write has blocked the event loop: pause synchronous writes. */
 const SLOW_MS = 10;
 const REST_WRITES = 256;
@@ -11,9 +13,9 @@ const REST_WRITES_MAX = 16_384;
 const FORGIVING_WRITES = 4_096;
 
 /**
- * Decides which writes are synchronous, i.e. block the event loop: small ones to a disk that has been fast for a while, because a
+ * Decides which writes are synchronous, i.e. block the event loop: small ones to a disk that has just been fast many times, because a
  * round trip to the thread pool takes as long as such a write. After each slow synchronous write the pause doubles. A disk that
- * starts to hang can block the event loop once; the others then elect a new leader.
+ * starts to hang can block the event loop once, and only in a burst of writes.
  */
 export class WritePace {
   #fastInARow = 0;
@@ -21,8 +23,9 @@ export class WritePace {
   #nextRest = REST_WRITES;
   #inPlace = 0;
 
-  /** Called before each write with its size. */
-  isInPlace(bytes: number): boolean {
+  /** Called before each write with its size, and the time since the last one. */
+  isInPlace(bytes: number, idleMs = 0): boolean {
+    if (idleMs > IDLE_MS) this.#fastInARow = 0;
     if (this.#resting > 0) this.#resting--;
     return this.#resting === 0 && this.#fastInARow >= FAST_WRITES && bytes <= BLOCKING_BYTES_MAX;
   }

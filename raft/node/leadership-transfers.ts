@@ -2,11 +2,15 @@ import type { Clock, Observer } from '../ports.ts';
 import type { MemberId } from '../types.ts';
 import type { RaftCore } from '../core/raft-core.ts';
 import type { WedgeLimits, WedgeReason } from './wedge-watch.ts';
+import { PeerLags } from './peer-lags.ts';
 import { WedgeWatch } from './wedge-watch.ts';
 
+/** A successor's disk must be this many times as fast, since members on equally busy disks take turns at being the slowest. */
+const FASTER = 10;
+
 /**
- * Transfers leadership, on request or because this leader has stalled. If a stalled leader has no successor, it stays leader, unless
- * nothing can be committed and the others could elect one of them: then its heartbeats would only prevent that.
+ * Transfers leadership, on request or because this leader has stalled and others are faster. If they are not, it stays leader: an
+ * election would need writes of its own, and would end with a leader that is as slow.
  */
 export class LeadershipTransfers {
   readonly #core: RaftCore;
@@ -14,6 +18,11 @@ export class LeadershipTransfers {
   readonly #observer: Observer;
   readonly #changed: () => void;
   readonly #watch: WedgeWatch;
+  readonly #lags: PeerLags;
+  readonly #limits: WedgeLimits;
+  /** The last attempt to transfer leadership after a stall, and the last report that none was faster. */
+  #triedAtMs = -Infinity;
+  #stayedAtMs = -Infinity;
   #resolve: ((isDone: boolean) => void) | null = null;
   #isStopped = false;
 
@@ -30,6 +39,8 @@ export class LeadershipTransfers {
     this.#observer = observer;
     this.#changed = changed;
     this.#watch = new WedgeWatch(limits, clock.monotonic());
+    this.#lags = new PeerLags(limits.handOverPauseMs);
+    this.#limits = limits;
   }
 
   /** See `RaftNode.transferLeadership`. */
@@ -65,22 +76,30 @@ export class LeadershipTransfers {
   ticked(nextMs: number): void {
     const nowMs = this.#clock.monotonic();
     this.#watch.ticked(nowMs, nextMs);
-    if (this.#core.role !== 'leader' || this.#core.isTransferring) return;
+    const { role, isTransferring, log, peers } = this.#core;
+    this.#lags.note(nowMs, log.last, peers);
+    const { handOverPauseMs, loopLagMs } = this.#limits;
+    if (role !== 'leader' || isTransferring || nowMs - this.#triedAtMs < handOverPauseMs) return;
     const reason = this.#watch.reason(nowMs);
-    if (reason !== null) void this.#transferFromStalled(reason);
+    if (reason === null) return;
+    const to = this.#core.successor((id) =>
+      reason === 'late-loop'
+        ? this.#lags.worstMs(id) < loopLagMs
+        : FASTER * this.#lags.worstMs(id) < this.#watch.writingMs(nowMs),
+    );
+    if (to !== 0) {
+      this.#triedAtMs = nowMs;
+      void this.#transferFromStalled(reason, to);
+    } else if (nowMs - this.#stayedAtMs >= handOverPauseMs) {
+      this.#stayedAtMs = nowMs;
+      this.#observer.handedOver?.({ reason, to, isDone: false });
+    }
   }
 
-  async #transferFromStalled(reason: WedgeReason): Promise<void> {
-    const { term, log } = this.#core;
-    const { commit } = log;
-    const to = this.#core.successor();
-    let isDone = to !== 0 && (await this.to(to));
+  async #transferFromStalled(reason: WedgeReason, to: MemberId): Promise<void> {
+    const { term } = this.#core;
+    const isDone = await this.to(to);
     if (this.#isStopped || (!isDone && this.#core.term !== term)) return;
-    const isStuck = log.commit === commit && log.last > commit;
-    if (!isDone && isStuck && this.#watch.isDiskStalled(this.#clock.monotonic())) {
-      isDone = this.#core.stepDown();
-      this.#changed();
-    }
     this.#observer.handedOver?.({ reason, to, isDone });
   }
 

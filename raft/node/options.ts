@@ -50,14 +50,16 @@ export interface RaftNodeOptions {
   readonly promoteLagMax?: number;
   readonly segmentBytesMax?: number;
   /**
-   * A leader whose write takes longer transfers leadership to the most up-to-date voter. About two election timeouts. If it is
+   * A leader whose write takes longer transfers leadership, if the others have recently stored entries ten times as fast. If it is
    * too short, short stalls move leadership needlessly: copying a large file to the same disk can delay a write by 0.4 s.
    */
   readonly writeStallMs?: number;
-  /** A leader also transfers leadership if its ticks are late by more than this three times in ten seconds. */
+  /** A leader also transfers leadership if its ticks are late by more than this three times in ten seconds, and the others are faster. */
   readonly loopLagMs?: number;
   /** Minimum time between two such transfers. */
   readonly handOverPauseMs?: number;
+  /** How long a member may be silent without causing an election, while `Transport.isAlive` finds its process. */
+  readonly slowPeerMs?: number;
   /** Timeout for sending a snapshot. */
   readonly snapshotSendMs?: number;
 }
@@ -86,6 +88,7 @@ export const nodeDefaults = {
   writeStallMs: 1000,
   loopLagMs: 250,
   handOverPauseMs: 60_000,
+  slowPeerMs: 5000,
 } as const satisfies Required<RaftNodeOptions>;
 
 export type NodeSettings = Required<RaftNodeOptions>;

@@ -18,6 +18,7 @@ import { isRaftError, notLeaderError, RaftError, stoppedError } from '../errors.
 import { Reads } from './reads.ts';
 import { Receiving } from './receiving.ts';
 import { rekey } from './rekey.ts';
+import { SlowPeers } from './slow-peers.ts';
 import { Snapshots } from './snapshots.ts';
 import { Ticker } from './ticker.ts';
 import { laterTurn, Turns } from './turns.ts';
@@ -43,6 +44,7 @@ export class RaftNode {
   readonly #proposals: Proposals;
   readonly #reads: Reads;
   readonly #handOvers: LeadershipTransfers;
+  readonly #slowPeers: SlowPeers;
   readonly #seen: Seen;
   readonly #turns: Turns;
   readonly #ticker: Ticker;
@@ -95,6 +97,7 @@ export class RaftNode {
     this.#handOvers = new LeadershipTransfers(core, config.clock, this.#observer, settings, () =>
       this.#changed(),
     );
+    this.#slowPeers = new SlowPeers(core, config.transport, settings);
     this.#ticker = new Ticker(core, config.clock, settings.tickMs, (nextMs) => this.#tick(nextMs));
   }
 
@@ -211,6 +214,7 @@ export class RaftNode {
 
   /** Handles a message from another member. Invalid and outdated messages are ignored. */
   receive(message: RaftMessage): void {
+    this.#slowPeers.heard(message);
     this.#guarded(() => this.#core.step(message));
   }
 
@@ -270,6 +274,7 @@ export class RaftNode {
   #tick(nextMs: number): void {
     this.#guarded(() => this.#core.tick());
     this.#guarded(() => this.#handOvers.ticked(nextMs));
+    this.#slowPeers.ticked();
   }
 
   /** Calls the core; a violated invariant stops the member. */

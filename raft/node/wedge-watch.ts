@@ -21,7 +21,6 @@ export class WedgeWatch {
   #tickDueMs: number;
   #lateAtMs: readonly number[] = [];
   #writeSinceMs: number | null = null;
-  #quietUntilMs = -Infinity;
 
   constructor(limits: WedgeLimits, nowMs: number) {
     this.#limits = limits;
@@ -44,22 +43,14 @@ export class WedgeWatch {
     this.#lateAtMs = lateMs > this.#limits.loopLagMs ? [...recent, nowMs] : recent;
   }
 
-  /** Whether the current write takes longer than the limit. */
-  isDiskStalled(nowMs: number): boolean {
-    const sinceMs = this.#writeSinceMs;
-    return sinceMs !== null && nowMs - sinceMs > this.#limits.writeStallMs;
+  /** How long the current write has taken; 0 without one. */
+  writingMs(nowMs: number): number {
+    return nowMs - (this.#writeSinceMs ?? nowMs);
   }
 
-  /**
-   * The current problem, or null. After a problem was reported, null for `handOverPauseMs`, so that leadership does not circulate
-   * in a cluster where all members are slow.
-   */
+  /** The current problem, or null. */
   reason(nowMs: number): WedgeReason | null {
-    if (nowMs < this.#quietUntilMs) return null;
-    let reason: WedgeReason | null = null;
-    if (this.isDiskStalled(nowMs)) reason = 'slow-disk';
-    else if (this.#lateAtMs.length >= LATE_TICKS) reason = 'late-loop';
-    if (reason !== null) this.#quietUntilMs = nowMs + this.#limits.handOverPauseMs;
-    return reason;
+    if (this.writingMs(nowMs) > this.#limits.writeStallMs) return 'slow-disk';
+    return this.#lateAtMs.length >= LATE_TICKS ? 'late-loop' : null;
   }
 }

@@ -49,6 +49,8 @@ export class Cluster {
   readonly failures: string[] = [];
   readonly roles: string[] = [];
   readonly sent: RaftMessage[] = [];
+  /** What the transport finds out about the process of a silent member. */
+  isAlive: (id: MemberId) => boolean = () => false;
   readonly #cut = new Set<MemberId>();
   readonly #busyUntil = new Map<MemberId, number>();
   readonly #options: RaftNodeOptions;
@@ -169,6 +171,7 @@ export class Cluster {
         if (isCut(message)) return;
         this.clock.after(1, () => this.members.get(message.to)?.node.receive(message));
       },
+      isAlive: async (id) => this.isAlive(id),
       sendSnapshot: async (header, meta, chunks) => {
         const to = this.members.get(header.to);
         if (isCut(header) || to === undefined) throw new Error('unreachable');

@@ -24,7 +24,7 @@ test('a completed write is not reported, however long it took', (t) => {
   watch.writeEnded();
   watch.writeBegan(5000);
   t.is(watch.reason(5900), null);
-  t.false(watch.isDiskStalled(5900));
+  t.is(watch.writingMs(5900), 900);
 });
 
 test('three late ticks within ten seconds are reported, one is not', (t) => {
@@ -50,13 +50,4 @@ test('old late ticks do not count', (t) => {
 test('ticks late by exactly the limit do not count', (t) => {
   const watch = new WedgeWatch(limits, 0);
   t.is(watch.reason(tickAll(watch, 0, [300, 300, 300, 300])), null);
-});
-
-test('at most one reason is reported per pause', (t) => {
-  const watch = new WedgeWatch(limits, 0);
-  watch.writeBegan(0);
-  t.is(watch.reason(2000), 'slow-disk');
-  t.is(watch.reason(61_999), null);
-  t.true(watch.isDiskStalled(61_999));
-  t.is(watch.reason(62_000), 'slow-disk');
 });

@@ -8,8 +8,8 @@ type HandedOver = Parameters<NonNullable<Observer['handedOver']>>[0];
 interface Stall {
   /** Members whose disk is stalled. */
   readonly stalled: Set<MemberId>;
-  /** The disks work again. */
-  readonly end: () => void;
+  /** The disk of this member works again; default: all. */
+  readonly end: (id?: MemberId) => void;
   readonly events: HandedOver[];
 }
 
@@ -17,21 +17,22 @@ interface Stall {
 async function stallable(): Promise<{ readonly cluster: Cluster } & Stall> {
   const cluster = new Cluster();
   const stalled = new Set<MemberId>();
-  const waiting: (() => void)[] = [];
+  const waiting: { readonly id: MemberId; readonly resolve: () => void }[] = [];
   const events: HandedOver[] = [];
   const bootstrap = voters(3);
   for (const { id } of bootstrap.members) {
     const before = async (operation: string): Promise<void> => {
       if (operation !== 'sync' || !stalled.has(id)) return;
-      await new Promise<void>((resolve) => waiting.push(resolve));
+      await new Promise<void>((resolve) => waiting.push({ id, resolve }));
     };
     cluster.disks.set(id, memoryDisk({ before }));
     const handedOver = (event: HandedOver): void => void events.push(event);
     await cluster.start(id, { bootstrap, observer: { handedOver } });
   }
-  const end = (): void => {
-    stalled.clear();
-    for (const resolve of waiting.splice(0)) resolve();
+  const end = (id?: MemberId): void => {
+    if (id === undefined) stalled.clear();
+    else stalled.delete(id);
+    for (const one of waiting) if (!stalled.has(one.id)) one.resolve();
   };
   return { cluster, stalled, events, end };
 }
@@ -88,21 +89,22 @@ test('a leader with a stalled disk that cannot be replaced stays leader', async 
   t.is((await cluster.clock.resolve(write, 100)).kind, 'committed');
 });
 
-test('a stalled leader steps down when nothing can be committed', async (t) => {
+test('there is no election while all disks are slow, even if the others finish first', async (t) => {
   const { cluster, stalled, events, end } = await stallable();
   const { node } = await cluster.leader();
   await cluster.clock.advance(300);
-  const { id } = node.status();
-  const [slow = 0, other = 0] = cluster.others(id);
-  // All three disks stall: no member can take over, so the leader steps down.
-  for (const one of [id, slow, other]) stalled.add(one);
-  const write = node.propose(bytesOf('lost?'));
-  await cluster.clock.until(() => events.length > 0, 3000, 'the leader gives up');
-  t.like(events[0], { reason: 'slow-disk', isDone: true });
-  t.is((await cluster.clock.resolve(write, 10)).kind, 'unknown');
-  t.is(node.status().role, 'follower');
-  end();
-  await cluster.leader();
+  const { id, term } = node.status();
+  for (const one of [id, ...cluster.others(id)]) stalled.add(one);
+  const write = node.propose(bytesOf('waits'));
+  await cluster.clock.advance(3000);
+  for (const one of cluster.others(id)) end(one);
+  t.is((await cluster.clock.resolve(write, 100)).kind, 'committed');
+  await cluster.clock.advance(20_000);
+  t.like(node.status(), { role: 'leader', term });
+  t.deepEqual(events, [{ reason: 'slow-disk', to: 0, isDone: false }]);
+  // By now the others have been ten times as fast.
+  await cluster.clock.advance(10_000);
+  t.like(events[1], { reason: 'slow-disk', isDone: true });
 });
 
 test('a leader whose event loop is repeatedly late transfers leadership, only once', async (t) => {

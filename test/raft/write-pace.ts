@@ -61,3 +61,9 @@ test('after many fast synchronous writes the pause is reset', (t) => {
   t.is(rest(pace, 11), 0);
   t.is(rest(pace, 11), 255);
 });
+
+test('a write after a pause is not synchronous, since the disk may have become slow', (t) => {
+  const pace = new WritePace();
+  t.true(write(pace, 100, 0.2).at(-1));
+  t.false(pace.isInPlace(small, 1000));
+});

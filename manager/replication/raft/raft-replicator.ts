@@ -34,6 +34,8 @@ export interface RaftReplicatorOptions extends Basics {
   readonly onFailed: (error: ClusterError) => void;
 }
 
+/** Managers share their hosts with tasks, so short stalls are normal. A new leader costs every agent its session. */
+const stallLimits: RaftNodeOptions = { writeStallMs: 5_000, loopLagMs: 2_000 };
 const countMax = 128;
 
 /** The last 128 durations, for a median that reflects the disk's current latency. */
@@ -120,7 +122,7 @@ export class RaftReplicator implements Replication {
           membershipChanged: () => this.#notify(),
         },
         ...(cipher === undefined ? {} : { cipher }),
-        ...(raft === undefined ? {} : { options: raft }),
+        options: { ...stallLimits, ...raft },
         ...(start.isFirst ? { bootstrap: { members: [member] } } : {}),
       });
     } catch (error) {

@@ -2,7 +2,8 @@
 import type { Socket } from 'node:net';
 import { ClusterError, messageOf } from '#lib';
 import type { Basics, Counter, Ms } from '#lib';
-import { RaftTransportService, SnapshotChunk } from '#proto';
+import { PortState, RaftTransportService, SnapshotChunk } from '#proto';
+import { probePort } from '#proto/port-probe-io';
 import { fromStatus, grpc, methodDefinition, noteEnd, writeTo } from '#proto/rpc';
 import type { MemberId, RaftMessage, SnapshotMeta, Transport } from 'raft-ts';
 import { RaftLink } from './raft-link-io.ts';
@@ -77,6 +78,14 @@ export class NodeRaftTransport implements Transport {
       // The peer's answer is more useful than the write error it caused.
       throw await upload.done.then(() => error).catch((answer: unknown) => answer);
     }
+  }
+
+  /** The kernel accepts connections for a process that is stalled, and refuses them for one that has exited. */
+  async isAlive(id: MemberId): Promise<boolean> {
+    const [, host, port] =
+      /^\[?(.+?)\]?:(\d+)$/.exec(this.#options.addressOf(id)?.address ?? '') ?? [];
+    if (host === undefined || this.#isClosed) return false;
+    return (await probePort(host, Number(port))) === PortState.OPEN;
   }
 
   /** Checks that a member of this cluster answers at `address`. Rejects if it does not in time. */
