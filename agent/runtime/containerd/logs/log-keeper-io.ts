@@ -6,15 +6,7 @@
  */
 import { watch } from 'node:fs';
 import type { FSWatcher } from 'node:fs';
-import {
-  appendFileSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { open, rm, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '#lib';
@@ -23,6 +15,7 @@ import { runCommand } from '../../../host/command-io.ts';
 import type { LogFileInfo, LogWatcher } from '../../log-port.ts';
 import { decodeMarks, encodeMark, encodeMarks, marksMax, thinned } from './log-index.ts';
 import type { LogMark } from './log-index.ts';
+import { MarkFiles } from './mark-files-io.ts';
 
 export interface LogKeeperOptions {
   /** Has one file per container and stream; the index files are in its subfolder `marks`. */
@@ -68,6 +61,7 @@ export class LogKeeper {
   observer: LogWatcher | undefined;
   readonly #options: LogKeeperOptions;
   readonly #marksFolder: string;
+  readonly #markFiles: MarkFiles;
   readonly #files = new Map<string, LogFile>();
   /** The files that are scanned: a host may have thousands of logs of exited containers. */
   readonly #growing = new Set<string>();
@@ -80,6 +74,7 @@ export class LogKeeper {
   constructor(options: LogKeeperOptions) {
     this.#options = options;
     this.#marksFolder = join(options.folder, 'marks');
+    this.#markFiles = new MarkFiles(this.#marksFolder, (name, error) => this.#torn(name, error));
   }
 
   /** Indexes output written before the agent started, using the time of the last write. */
@@ -96,6 +91,7 @@ export class LogKeeper {
     this.#timer?.cancel();
     this.#watcher?.close();
     this.#watcher = undefined;
+    await this.#markFiles.flush();
   }
 
   path(name: string): string {
@@ -159,7 +155,7 @@ export class LogKeeper {
     this.#files.delete(name);
     this.#growing.delete(name);
     await rm(this.path(name), { force: true });
-    await rm(this.#marksPath(name), { force: true });
+    await this.#markFiles.remove(name);
   }
 
   /** All current marks; the first is the start of the log. */
@@ -175,16 +171,13 @@ export class LogKeeper {
   }
 
   #readMarks(name: string): readonly LogMark[] {
-    try {
-      return decodeMarks(readFileSync(this.#marksPath(name)));
-    } catch {
-      // No marks yet.
-      return [];
-    }
+    return decodeMarks(this.#markFiles.read(name));
   }
 
-  #marksPath(name: string): string {
-    return join(this.#marksFolder, name);
+  #torn(name: string, error: unknown): void {
+    const file = this.#files.get(name);
+    if (file !== undefined) file.isTorn = true;
+    this.#options.log.warn('writing the log index failed', { file: name, err: error });
   }
 
   #adopt(name: string): void {
@@ -222,21 +215,19 @@ export class LogKeeper {
   }
 
   #mark(name: string, file: LogFile, sizeBytes: number, atMs: number): void {
-    const path = this.#marksPath(name);
     try {
       const wasSetBack = file.last !== undefined && atMs < file.last.atMs - clockBackMs;
       if (file.isTorn || file.markCount >= marksMax || wasSetBack) this.#repair(name, file, atMs);
       if (file.last === undefined) {
         const begin = { offset: 0, atMs };
-        appendFileSync(path, encodeMarks([begin]), { mode: 0o600 });
+        this.#markFiles.append(name, encodeMarks([begin]));
         file.last = begin;
       }
-      appendFileSync(path, encodeMark({ offset: sizeBytes, atMs }, file.last));
+      this.#markFiles.append(name, encodeMark({ offset: sizeBytes, atMs }, file.last));
       file.last = { offset: sizeBytes, atMs: Math.max(atMs, file.last.atMs) };
       file.markCount++;
     } catch (error) {
-      file.isTorn = true;
-      this.#options.log.warn('writing the log index failed', { file: name, err: error });
+      this.#torn(name, error);
     }
     const newBytes = sizeBytes - file.sizeBytes;
     file.sizeBytes = sizeBytes;
@@ -318,7 +309,8 @@ export class LogKeeper {
       const length = Math.floor(begin / blockBytes) * blockBytes;
       // The index first, so that readers never start in the hole.
       this.#dropMarks(name, file, begin);
-      if (length === 0) return;
+      await this.#markFiles.replaced(name);
+      if (length === 0 || isRemoved()) return;
       const punched = await runCommand([
         'fallocate',
         '--punch-hole',
@@ -333,7 +325,7 @@ export class LogKeeper {
         err: punched.stderr.trim(),
       });
       await truncate(this.path(name), 0);
-      await rm(this.#marksPath(name), { force: true });
+      await this.#markFiles.remove(name);
       Object.assign(file, { begin: 0, sizeBytes: 0, last: undefined, markCount: 0 });
     } catch (error) {
       if (!isRemoved()) log.warn('truncating the log failed', { file: name, err: error });
@@ -354,9 +346,7 @@ export class LogKeeper {
   }
 
   #writeMarks(name: string, marks: readonly LogMark[]): void {
-    const path = this.#marksPath(name);
-    writeFileSync(`${path}.new`, encodeMarks(marks), { mode: 0o600 });
-    renameSync(`${path}.new`, path);
+    this.#markFiles.replace(name, encodeMarks(marks));
   }
 
   /** Offset of the first line that starts at or after `offset`, searched in one block. */

@@ -132,7 +132,7 @@ async function read(logs: ContainerLogs, id: string, init: Partial<LogOptions> =
 
 test('lines are read by stream and with tail, including a last line without newline', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout, stderr } = await logs.open('t.main', false);
   appendFileSync(stdout, 'one\r\ntwo\n\nfour');
   appendFileSync(stderr, 'bad\n');
@@ -150,7 +150,7 @@ test('lines are read by stream and with tail, including a last line without newl
 
 test('a tail has the requested number of lines while the container writes', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('t.main', false);
   appendFileSync(stdout, 'line\n'.repeat(10));
   let next: NodeJS.Immediate | undefined;
@@ -168,7 +168,7 @@ test('a tail has the requested number of lines while the container writes', asyn
 
 test('a long line is split into records that belong together', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('t.main', false);
   const long = 'x'.repeat(150_000);
   appendFileSync(stdout, `${long}\n${'y'.repeat(65_536)}\nend`);
@@ -192,7 +192,7 @@ test('a long line is split into records that belong together', async (t) => {
 
 test('lines of a terminal keep their carriage return', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('t.main', false);
   appendFileSync(stdout, 'one\r\ntwo\n');
   t.deepEqual(await read(logs, 't.main'), ['one', 'two']);
@@ -201,7 +201,7 @@ test('lines of a terminal keep their carriage return', async (t) => {
 
 test('a reader that reconnects continues at its position', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout, stderr } = await logs.open('t.main', false);
   appendFileSync(stdout, `one\ntwo\n${'x'.repeat(70_000)}\nfour\n`);
   appendFileSync(stderr, 'bad\n');
@@ -226,7 +226,7 @@ test('a reader that reconnects continues at its position', async (t) => {
 
 test('followed logs arrive as they are written and end with the container', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('t.main', false);
   appendFileSync(stdout, 'before\n');
   const found: string[] = [];
@@ -260,7 +260,7 @@ test('lines written before the agent started have the time of the last write', a
 test('a log above its size limit keeps its newest two thirds and starts with a complete line', async (t) => {
   const bound = 300_000;
   const logs = logsIn(folderOf(t), bound);
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('t.main', false);
   let number = 0;
   for (let part = 0; part < 20; part++) {
@@ -302,7 +302,7 @@ test('after the host clock was set back, lines have the right time', async (t) =
   const clock = { ...systemClock(), now: () => Date.now() + aheadMs };
   const logs = new ContainerLogs({ folder: folderOf(t), clock, log: silentLogger });
   logs.start();
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('t.main', false);
   appendFileSync(stdout, 'before\n');
   t.deepEqual(await read(logs, 't.main'), ['before']);
@@ -325,7 +325,8 @@ test('the index of a log stays small, however often a container writes', async (
   writeFileSync(index, encodeMarks(list));
   writeFileSync(join(folder, 't.main.out'), 'x\n'.repeat(count));
   const logs = logsIn(folder);
-  t.teardown(() => void logs.stop());
+  // The index is written in the background.
+  await logs.stop();
   const kept = decodeMarks(readFileSync(index));
   t.true(kept.length < 20_000, String(kept.length));
   t.deepEqual(kept[0], list[0]);
@@ -342,7 +343,7 @@ test('logs of exited containers are not scanned, and are read completely', async
   const clock = new VirtualClock();
   const logs = new ContainerLogs({ folder, clock, log: silentLogger });
   logs.start();
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout } = await logs.open('live.main', false);
   const isIndexed = (name: string): boolean => {
     const index = join(folder, 'marks', name);
@@ -359,11 +360,12 @@ test('logs of exited containers are not scanned, and are read completely', async
   await write(5);
   appendFileSync(join(folder, 'old.main.out'), 'b\n');
   await write(1);
-  t.deepEqual([isIndexed('live.main.out'), isIndexed('old.main.out')], [true, true]);
+  await poll('both are indexed', () => isIndexed('live.main.out') && isIndexed('old.main.out'));
   await write(10);
   appendFileSync(join(folder, 'old.main.out'), 'c\n');
   await write(1);
-  t.deepEqual([isIndexed('live.main.out'), isIndexed('old.main.out')], [true, false]);
+  await poll('the live log is indexed', () => isIndexed('live.main.out'));
+  t.false(isIndexed('old.main.out'));
   t.deepEqual(await read(logs, 'old.main'), ['a', 'b', 'c']);
 });
 
@@ -383,7 +385,7 @@ function openFilesIn(folder: string): string[] {
 test('a reader that stops early closes its files', async (t) => {
   const folder = folderOf(t);
   const logs = logsIn(folder);
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   const { stdout, stderr } = await logs.open('t.main', false);
   appendFileSync(stdout, 'one\ntwo\n');
   appendFileSync(stderr, 'bad\nworse\n');
@@ -395,7 +397,7 @@ test('a reader that stops early closes its files', async (t) => {
 
 test('a log that was removed is NOT_FOUND', async (t) => {
   const logs = logsIn(folderOf(t));
-  t.teardown(() => void logs.stop());
+  t.teardown(() => logs.stop());
   await logs.open('t.main', false);
   await logs.remove('t.main');
   const error = await t.throwsAsync(read(logs, 't.main'), { instanceOf: ClusterError });
