@@ -61,6 +61,14 @@ export async function writePackageFiles(options: PackageOptions): Promise<void> 
 
   for (const unit of ['tesserad.service', 'tessera-shutdown.service', 'tessera-proxy.service'])
     copy(join(packaging, unit), `usr/lib/systemd/system/${unit}`);
+  copy(
+    join(packaging, 'containerd.conf'),
+    'usr/lib/systemd/system/containerd.service.d/50-tessera.conf',
+  );
+  copy(
+    join(packaging, 'system-slice.conf'),
+    'usr/lib/systemd/system/system.slice.d/50-tessera.conf',
+  );
   copy(join(packaging, 'networkd.network'), 'usr/lib/systemd/network/00-tessera.network');
   copy(join(packaging, 'network-manager.conf'), 'usr/lib/NetworkManager/conf.d/00-tessera.conf');
   copy(join(packaging, 'sysctl.conf'), 'usr/lib/sysctl.d/99-tessera.conf');

@@ -7,7 +7,6 @@ import {
   rmdirSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError } from '#lib';
 import { cgroupRoot } from './names.ts';
@@ -26,8 +25,28 @@ export function cgroupMounts(): string[] {
   );
 }
 
-const groupDirs = (path: string): string[] =>
-  cgroupMounts().map((mount) => `${mount}/${cgroupRoot}/${path}`);
+/** Each lab is at the top: under a common parent, all labs together would get the processor share of one program. */
+export const labGroupDirs = (path: string): string[] =>
+  cgroupMounts().map((mount) => `${mount}/${cgroupRoot}.${path}`);
+
+/** Including those of a lab that an older version has started. */
+const groupDirs = (path: string): string[] => [
+  ...labGroupDirs(path),
+  ...cgroupMounts().map((mount) => `${mount}/${cgroupRoot}/${path}`),
+];
+
+/** The usual share of the processor, and the memory that host-init.sh protects. */
+const perHost = { 'cpu.weight': 100, 'cpu.shares': 1024, 'memory.min': 384 << 20 };
+
+function claim(dir: string, hostCount: number): void {
+  for (const [file, amount] of Object.entries(perHost)) {
+    try {
+      writeFileSync(`${dir}/${file}`, String(amount * hostCount), { flag: 'r+' });
+    } catch {
+      // The file belongs to another controller or version.
+    }
+  }
+}
 
 /** In version 1, a new cpuset is empty and accepts no processes: copy the parent's. */
 function fillCpuset(dir: string): void {
@@ -54,13 +73,15 @@ function delegateControllers(dir: string): void {
 }
 
 /** Creates the groups of a host. Returns their `cgroup.procs` files, to which a process is added. */
-export function makeHostGroups(lab: string, host: string): string[] {
-  return groupDirs(`${lab}/${host}`).map((dir) => {
+export function makeHostGroups(lab: string, host: string, hostCount: number): string[] {
+  return labGroupDirs(`${lab}/${host}`).map((dir) => {
     mkdirSync(dir, { recursive: true });
-    for (const path of [`${dir}/../..`, `${dir}/..`, dir]) {
+    for (const path of [`${dir}/..`, dir]) {
       delegateControllers(path);
       fillCpuset(path);
     }
+    claim(`${dir}/..`, hostCount);
+    claim(dir, 1);
     return `${dir}/cgroup.procs`;
   });
 }
@@ -147,10 +168,10 @@ export async function removeGroups(lab: string, host?: string): Promise<void> {
     }
     await delay(10);
   }
-  // Remove the common parent with the last lab.
-  for (const root of groupDirs('.')) {
+  // Remove the common parent with the last older lab.
+  for (const mount of cgroupMounts()) {
     try {
-      rmdirSync(dirname(root));
+      rmdirSync(`${mount}/${cgroupRoot}`);
     } catch {
       // There is another lab, or it was already removed.
     }
@@ -161,6 +182,8 @@ export async function removeGroups(lab: string, host?: string): Promise<void> {
 export function labsWithGroups(): string[] {
   const names = new Set<string>();
   for (const mount of cgroupMounts()) {
+    for (const name of readdirSync(mount))
+      if (name.startsWith(`${cgroupRoot}.`)) names.add(name.slice(cgroupRoot.length + 1));
     const dir = `${mount}/${cgroupRoot}`;
     if (!existsSync(dir)) continue;
     for (const entry of readdirSync(dir, { withFileTypes: true }))

@@ -79,18 +79,33 @@ disabled_plugins = [
 ]
 END
 
+# As the package's units do, give the daemons ten times the share of all containers, and protected memory. The proxy is
+# a child of tesserad. Each machine has only some of these files.
+protect() {
+  for top in /sys/fs/cgroup /sys/fs/cgroup/cpu /sys/fs/cgroup/blkio; do
+    [ -e "$top/cgroup.procs" ] || continue
+    mkdir -p "$top/$1"
+    for setting in cpu.weight=1000 cpu.shares=10240 io.weight=1000 io.bfq.weight=1000 blkio.bfq.weight=1000 "memory.min=$2"; do
+      [ ! -e "$top/$1/${setting%=*}" ] || echo "${setting#*=}" >"$top/$1/${setting%=*}" || :
+    done
+    echo 0 >"$top/$1/cgroup.procs" || :
+  done
+}
+
 # Restarts a daemon when it exits.
 keep() {
   daemon=$1
-  shift
+  protect "$daemon" "$2"
+  shift 2
   while :; do
-    "$@" >>"$dir/$daemon.log" 2>&1 &
+    "$@" &
     echo $! >"/run/lab/$daemon.pid"
     wait $! || :
     sleep 0.5
   done
 }
-keep containerd containerd --config /run/lab/containerd.toml &
-[ -z "$tesserad" ] || keep tesserad "$tesserad" "$@" &
+# The logs pass through pipes, so that a busy disk does not block the daemons.
+keep containerd 96M containerd --config /run/lab/containerd.toml 2>&1 | cat >>"$dir/containerd.log" &
+[ -z "$tesserad" ] || keep tesserad 288M "$tesserad" "$@" 2>&1 | cat >>"$dir/tesserad.log" &
 : >/run/lab/booted
 while :; do wait || :; done

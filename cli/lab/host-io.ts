@@ -81,7 +81,7 @@ export async function bootHost(root: string, lab: LabState, host: number): Promi
   for (const dir of [paths.run, paths.containerd, paths.tessera])
     mkdirSync(dir, { recursive: true });
   writeFileSync(paths.init, initScript);
-  startInit(root, lab, host, makeHostGroups(lab.name, name));
+  startInit(root, lab, host, makeHostGroups(lab.name, name, lab.hostCount));
   const pid = await waitFor(`${name} did not start (see ${paths.dir}/init.log)`, 20_000, () =>
     initPid(lab.name, host),
   );

@@ -231,8 +231,11 @@ export async function injectFault(
 ): Promise<void> {
   const lab = loadLab(tools.root, name);
   const host = hostNumber(ref, lab.hostCount);
-  if (fault === 'kill') await cutPower(name, host);
-  else if (fault === 'cut') await cutHost(lab, host);
+  if (fault === 'kill') {
+    await cutPower(name, host);
+    // While closed connections keep its network namespace, the host would still answer. Usually the link is gone.
+    await cutHost(lab, host).catch(() => undefined);
+  } else if (fault === 'cut') await cutHost(lab, host);
   else if (fault === 'stop') await signalTesserad(name, host, 'STOP');
   else if (fault === 'cont') await signalTesserad(name, host, 'CONT');
   else if (initPid(name, host) === undefined) await bootAndWait(lab, host, tools);

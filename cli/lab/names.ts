@@ -9,7 +9,7 @@ export const labCountMax = 200;
 /** Hosts per lab: host1 ... host100. */
 export const hostCountMax = 100;
 export const defaultLabName = 'lab';
-/** The parent group of all labs in every cgroup hierarchy. */
+/** Starts the name of each lab's cgroup. Up to version 0.8 it was the parent group of all labs. */
 export const cgroupRoot = 'tessera-lab';
 
 export interface LabPaths {

@@ -34,6 +34,8 @@ export class LabFaults {
     const pid = initPid(this.#lab.name, this.#number(host));
     if (pid === undefined) throw new Error(`${host} is off`);
     process.kill(pid, 'SIGKILL');
+    // As in 'tsctl lab fault kill'.
+    this.cut(host).catch(() => undefined);
   }
 
   /** Boots the host after `cutPower`, once the remaining processes have exited. */

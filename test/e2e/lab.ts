@@ -36,7 +36,7 @@ async function remainsOf(name: string): Promise<readonly string[]> {
     .split('\n')
     .map((line) => line.split(' '))
     .filter(([, , type]) => type === 'cgroup' || type === 'cgroup2')
-    .map(([, at]) => `${at}/tessera-lab/${name}`)
+    .map(([, at]) => `${at}/tessera-lab.${name}`)
     .filter((path) => existsSync(path));
   const folder = existsSync(`${root}/${name}`) ? [`${root}/${name}`] : [];
   const context = existsSync(`${config}/tessera/contexts/lab-${name}.json`) ? ['context'] : [];

@@ -134,7 +134,7 @@ exec dockerd --data-root "$1/lib" --exec-root /run/docker -H "unix://$1/docker.s
   }
 
   get #group(): string {
-    return `/${cgroupRoot}/${this.#site.name}/${this.namespace}`;
+    return `/${cgroupRoot}.${this.#site.name}/${this.namespace}`;
   }
 
   /**
@@ -142,7 +142,7 @@ exec dockerd --data-root "$1/lib" --exec-root /run/docker -H "unix://$1/docker.s
    * contain processes if they have child groups.
    */
   #enterGroup(): string {
-    return makeHostGroups(this.#site.name, this.namespace)
+    return makeHostGroups(this.#site.name, this.namespace, 3)
       .filter((file) => !existsSync(join(dirname(file), 'cgroup.controllers')))
       .join(' ');
   }
