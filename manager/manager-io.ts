@@ -12,6 +12,7 @@ import { isRaftError } from 'raft-ts';
 import { nodeDisk } from 'raft-ts/node';
 import { networkSender } from './alerts/channels/sender-io.ts';
 import { certificateEndMs, certificateSigner } from './ca/certificates-io.ts';
+import { isHostAnswering } from './dispatcher/host-probes-io.ts';
 import type { HistoryPeer } from './history/index.ts';
 import { CertificateLoop } from './ingress/certificates/certificate-loop.ts';
 import { systemPort } from './ingress/certificates/system-io.ts';
@@ -128,6 +129,7 @@ export function nodeManager(options: NodeManagerOptions): Manager {
     client: membershipClient(channelFor),
     diskUsage: () => diskUsage(join(directory, 'raft')),
     alertSender: networkSender(),
+    probeHost: isHostAnswering,
     certificateEndMs,
     signer: certificateSigner,
     packBackup,

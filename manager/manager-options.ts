@@ -50,6 +50,8 @@ export interface ManagerOptions extends Omit<LoopDependencies, 'store'> {
   /** When a certificate in PEM expires, ms since the epoch. Without it, no alert tells of the root's end. */
   readonly certificateEndMs?: (pem: Uint8Array) => number;
   readonly diskUsage?: () => Promise<DiskUsage>;
+  /** Whether the kernel at a node's address answers. Without it, a node without a session gets no more time. */
+  readonly probeHost?: (address: string) => Promise<boolean>;
   readonly gatewayStatus?: (() => GatewayStatus) | undefined;
   readonly transport: (addressOf: (id: MemberId) => MemberAddress | undefined) => ManagerTransport;
   readonly client: MembershipClient;

@@ -1,5 +1,11 @@
 /** The limits and reservations of tasks whose containers have their own. */
-import type { ContainerSpec, ResourceRequirements, Resources, TaskSpec } from './gen/tessera.ts';
+import type {
+  Node,
+  ContainerSpec,
+  ResourceRequirements,
+  Resources,
+  TaskSpec,
+} from './gen/tessera.ts';
 
 const hasOwn = ({ resources }: ContainerSpec): boolean => resources !== undefined;
 
@@ -37,3 +43,7 @@ export function reservationsOf(spec: TaskSpec | undefined): Resources | undefine
     generic: shared?.generic ?? {},
   };
 }
+
+/** What the tasks of a node may reserve together: its resources, less the reserve for the system. */
+export const allocatableOf = ({ description }: Node): Resources | undefined =>
+  description?.allocatable ?? description?.resources;

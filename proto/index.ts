@@ -60,7 +60,7 @@ export { needsAnotherPass } from './volume-passes.ts';
 export { composeServiceOf, mainContainer } from './main-container.ts';
 export { filesOf, hasContentMounts, isContent, payloadVariablesOf } from './file-paths.ts';
 export type { UsedPayload } from './file-paths.ts';
-export { reservationsOf, resourcesOf } from './container-resources.ts';
+export { allocatableOf, reservationsOf, resourcesOf } from './container-resources.ts';
 export type { ContainerFile } from './file-paths.ts';
 export {
   leaseEndMs,

@@ -162,7 +162,11 @@ class SocketStream implements NodeStream {
   }
 
   #keepAlive(): void {
+    const dueAtMs = this.#clock.monotonic() + alivePeriodMs;
     this.#timer = this.#clock.after(alivePeriodMs, () => {
+      // While this process was stalled, it read nothing.
+      const nowMs = this.#clock.monotonic();
+      this.#heardAtMs = Math.min(nowMs, this.#heardAtMs + Math.max(0, nowMs - dueAtMs));
       const silentMs = this.#clock.monotonic() - this.#heardAtMs;
       if (silentMs > silentMsMax && !this.#socket.isPaused()) {
         this.#lost('the other end does not respond', undefined);

@@ -22,6 +22,7 @@ const gate: readonly string[] = [
 /** Files that run alone: those that check that no request is lost during failures, or use all CPUs. */
 const alone: readonly string[] = [
   'alerts',
+  'busy-hosts',
   'dashboard',
   'deployments',
   'linearizability',

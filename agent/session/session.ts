@@ -29,6 +29,8 @@ const silenceMinMs: Ms = 1_500;
 const cutOffAfterMs: Ms = 10_000;
 /** Time without a session after which the node acts on its own. Longer than an election usually takes. */
 const aloneAfterMs: Ms = 5_000;
+/** A timer that is later than this shows that this process was stalled. */
+const stallMs: Ms = 200;
 const heartbeatJitter = 0.1;
 /** The longest period of a node that needs a lease: the leader confirms a heartbeat only when it answers a later one. */
 const leasePeriodMaxMs: Ms = 2_000;
@@ -145,6 +147,10 @@ export class Session {
     if (open === undefined) return;
     if (reason === 'leave')
       open.stream.send({ body: { kind: 'goodbye', goodbye: Goodbye.create() } });
+    if (reason === 'stop')
+      open.stream.send({
+        body: { kind: 'heartbeat', heartbeat: Heartbeat.create({ isLast: true }) },
+      });
     if (reason === 'restart')
       open.stream.send({ body: { kind: 'restarting', restarting: Restarting.create() } });
     open.stream.close();
@@ -274,7 +280,13 @@ export class Session {
 
   #awaitHeartbeat(open: Open, leftMs: Ms): void {
     const stepMs = Math.min(leftMs, leasePeriodMaxMs);
+    const { clock } = this.#options;
+    const dueAtMs = clock.monotonic() + stepMs;
     this.#wake(stepMs, () => {
+      // A stalled agent has asked nothing and read nothing, which is not the manager's fault.
+      const nowMs = clock.monotonic();
+      if (nowMs - dueAtMs > stallMs)
+        open.lastMessageAtMs = Math.min(nowMs, open.lastMessageAtMs + nowMs - dueAtMs);
       if (stepMs === leftMs || this.#options.needsLease?.() === true) this.#heartbeat(open);
       else this.#awaitHeartbeat(open, leftMs - stepMs);
     });
@@ -290,7 +302,10 @@ export class Session {
     const sequence = this.#options.needsLease?.() === true ? ++this.#lastHeartbeat : 0;
     if (sequence > 0) this.#heartbeats.set(sequence, this.#options.clock.monotonic());
     this.#heartbeats.delete(sequence - heartbeatsMax);
-    open.stream.send({ body: { kind: 'heartbeat', heartbeat: Heartbeat.create({ sequence }) } });
+    const sentAtMs = Math.round(this.#options.clock.monotonic());
+    open.stream.send({
+      body: { kind: 'heartbeat', heartbeat: Heartbeat.create({ sequence, sentAtMs }) },
+    });
     this.#scheduleHeartbeat(open);
   }
 

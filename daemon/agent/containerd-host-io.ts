@@ -170,6 +170,7 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
       hostAddresses,
       genericResources: options.genericResources,
       allowances: options,
+      systemReserve: options.systemReserve,
       upgrader: new Upgrader(packageHost(options), basics.clock, version),
       openObject: openS3Object({ proxy: options.proxy, clock: basics.clock, log: basics.log }),
       files: hostFiles(

@@ -59,6 +59,8 @@ export interface AgentHost {
   readonly genericResources?: GenericResources;
   /** Whether containers may be privileged, and which devices they may use. Default: none. */
   readonly allowances?: Allowances;
+  /** What tasks cannot reserve. Default: nothing. */
+  readonly systemReserve?: { readonly cpuNano: number; readonly memoryBytes: number };
   /** Default: the node is upgraded manually. */
   readonly upgrader?: Upgrader;
   /** Default: no backups to S3-compatible stores. */
@@ -263,6 +265,7 @@ async function describe(
     tunnelKeys: [...(tunnelKeys?.() ?? [])],
     platform: info.platform,
     resources: { ...info.resources, generic: genericCounts(genericResources) },
+    systemReserve: host.systemReserve && { ...host.systemReserve, pids: 0, generic: {} },
     tesseraVersion: version,
     storeVersion,
     runtimeName: info.name,

@@ -1,4 +1,4 @@
-import { durationOf } from '#lib';
+import { bytesOf, durationOf } from '#lib';
 import type { Ms } from '#lib';
 import { proxyError, proxyFromEnvironment } from '#agent';
 import type { GenericResources, ProxySettings } from '#agent';
@@ -31,6 +31,8 @@ export interface Options {
   readonly networkKeyPeriodMs: Ms;
   /** Generic resources that tasks can reserve. */
   readonly genericResources: GenericResources;
+  /** Kept from the reservations of tasks. */
+  readonly systemReserve: { readonly cpuNano: number; readonly memoryBytes: number };
   /** Whether containers may be privileged and use any device. */
   readonly allowsPrivileged: boolean;
   /** Devices, or directories of devices, that containers may use. */
@@ -135,6 +137,12 @@ const infos: Readonly<Record<string, OptionInfo>> = {
     help: 'advertise a generic resource, e.g. gpu=2 or gpu=uuid1; may be repeated',
     isList: true,
   },
+  'system-memory': {
+    value: 'SIZE',
+    standard: '384M',
+    help: 'memory that tasks cannot reserve, kept for the daemons and other programs',
+  },
+  'system-cpus': { value: 'NUMBER', standard: '0', help: 'CPUs that tasks cannot reserve' },
   'allow-privileged': {
     value: 'true|false',
     standard: 'false',
@@ -266,6 +274,7 @@ export function resolveOptions(flags: Given, file: Given, env: Env = {}): Option
     taskSubnet: subnet(text('task-subnet')),
     networkKeyPeriodMs: keyPeriod(text('network-key-period')),
     genericResources: genericResources(text('node-generic-resource')),
+    systemReserve: systemReserve(text),
     allowsPrivileged:
       oneOf('allow-privileged', text('allow-privileged'), ['true', 'false']) === 'true',
     allowedDevices: devicePaths(text('allow-device')),
@@ -369,6 +378,21 @@ function keyPeriod(value: string): Ms {
   const ms = durationOf(value, /^\d{1,6}[smh]$/) ?? 0;
   if (ms >= keyPeriodMinMs && ms <= keyPeriodMaxMs) return ms;
   throw invalid(`--network-key-period: '${value}' is not valid: use 10s to 720h, e.g. 12h`);
+}
+
+function systemReserve(text: (name: string) => string): Options['systemReserve'] {
+  const cpus = matching(
+    'system-cpus',
+    text('system-cpus'),
+    /^\d{1,4}(?:\.\d+)?$/,
+    'a number such as 0.5',
+  );
+  const memoryBytes = Math.round(bytesOf(text('system-memory')));
+  if (Number.isSafeInteger(memoryBytes))
+    return { cpuNano: Math.round(Number(cpus) * 1e9), memoryBytes };
+  throw invalid(
+    `--system-memory: '${text('system-memory')}' is not valid: use a size such as 512M, or 0`,
+  );
 }
 
 function genericResources(value: string): GenericResources {

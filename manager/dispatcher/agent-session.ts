@@ -22,6 +22,8 @@ export interface SessionLink {
   send(message: ManagerMessage): void;
   /** Messages already sent are still delivered. */
   close(error: ClusterError): void;
+  /** Whether the agent's kernel acknowledges what was just sent. Never rejects. */
+  readonly isAcknowledged?: (() => Promise<boolean>) | undefined;
 }
 
 /** Called by the transport; both methods do nothing once the session has ended. */
@@ -163,6 +165,15 @@ export class AgentSession implements StatusSource {
     const heartbeat = Heartbeat.create({ nowMs, sequence });
     if (this.#state === 'active')
       this.send(ManagerMessage.create({ body: { kind: 'heartbeat', heartbeat } }));
+  }
+
+  /** Whether the agent's kernel answers on this connection; undefined if the link cannot tell. */
+  probe(): Promise<boolean> | undefined {
+    if (this.#link.isAcknowledged === undefined) return undefined;
+    this.send(
+      ManagerMessage.create({ body: { kind: 'heartbeat', heartbeat: Heartbeat.create() } }),
+    );
+    return this.#link.isAcknowledged();
   }
 
   send(message: ManagerMessage): void {

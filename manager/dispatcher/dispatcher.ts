@@ -16,7 +16,7 @@ import { Liveness } from './liveness.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { RegistrationLimit, addressOf, describe, lostLeadership } from './registration.ts';
 import { liveNodeIds, registrationFailed, register, removedNode } from './registration.ts';
-import { registrationMs, setState } from './registration.ts';
+import { registrationMs, setSlow, setState } from './registration.ts';
 import { StatusCollector } from './status-collector.ts';
 import { batchFault } from './task-report.ts';
 import { coalesceMs, inTurns, notifiedPerTurn } from './turns.ts';
@@ -33,6 +33,8 @@ export interface DispatcherOptions {
   readonly images: ImageIndex;
   readonly reportedImages?: ReportedImages;
   readonly demand?: Demand;
+  /** Whether the kernel at a node's address answers. Never rejects. Default: no. */
+  readonly probeHost?: (address: string) => Promise<boolean>;
 }
 
 /** Minimum time a new leader gives every node to connect. */
@@ -45,6 +47,7 @@ export interface DispatcherMetrics {
   readonly heartbeats: Counter;
   /** By reason. */
   readonly refused: Counter;
+  readonly slow: Counter;
 }
 
 export function dispatcherMetrics(metrics: Metrics): DispatcherMetrics {
@@ -58,6 +61,10 @@ export function dispatcherMetrics(metrics: Metrics): DispatcherMetrics {
       'tessera_dispatcher_refused_total',
       'Agent reports, registrations and calls that were rejected.',
       ['reason'],
+    ),
+    slow: metrics.counter(
+      'tessera_dispatcher_slow_nodes_total',
+      'Times that a silent node got more time because its host answered.',
     ),
   };
 }
@@ -89,7 +96,12 @@ export class Dispatcher {
   constructor(options: DispatcherOptions) {
     this.#options = options;
     this.#log = options.log.child({ module: 'dispatcher' });
-    this.#liveness = new Liveness(options.clock, (nodeId) => this.#expired(nodeId));
+    this.#liveness = new Liveness({
+      clock: options.clock,
+      probe: (nodeId) => this.#probe(nodeId),
+      onSlow: (nodeId, isSlow) => this.#markSlow(nodeId, isSlow),
+      onExpired: (nodeId, isHostUp) => this.#expired(nodeId, isHostUp),
+    });
     this.#limit = new RegistrationLimit(options.clock);
     this.#proof = new LeaderProof(options.clock, () => options.store.readBarrier());
     this.#shared = new SharedInfo(options.nodeId);
@@ -175,7 +187,11 @@ export class Dispatcher {
 
   #receive(session: AgentSession, { body }: AgentMessage): void {
     if (session.isClosed || !this.isRunning) return;
-    if (this.#sessions.get(session.nodeId) === session) this.#liveness.seen(session.nodeId);
+    if (this.#sessions.get(session.nodeId) === session) {
+      const heartbeat = body?.kind === 'heartbeat' ? body.heartbeat : undefined;
+      this.#liveness.seen(session.nodeId, heartbeat?.sentAtMs);
+      if (heartbeat?.isLast === true) this.#liveness.stopped(session.nodeId);
+    }
     session.heard(this.#options.clock.monotonic());
     if (body?.kind === 'hello') {
       if (session.isNew) this.#hello(session, body.hello);
@@ -332,14 +348,36 @@ export class Dispatcher {
     this.#options.work.nodeDisconnected(session.nodeId, session.sender);
   }
 
-  #expired(nodeId: string): void {
+  async #probe(nodeId: string): Promise<boolean> {
+    const { store, probeHost } = this.#options;
     const session = this.#sessions.get(nodeId);
-    this.#log.warn('node heartbeat missed', { nodeId, hasStream: session !== undefined });
+    const answer = session?.probe();
+    // An agent that has given its session up may be opening another one.
+    if (answer !== undefined && ((await answer) || session?.isClosed === false)) return answer;
+    const address = store.view((tx) => tx.get('node', nodeId))?.status?.address ?? '';
+    return (await probeHost?.(address)) ?? false;
+  }
+
+  #markSlow(nodeId: string, isSlow: boolean): void {
+    if (isSlow) this.#metrics.slow.inc();
+    this.#log.info(isSlow ? 'node is silent, but its host answers' : 'node responds again', {
+      nodeId,
+    });
+    this.#options.store
+      .update((tx) => setSlow(tx, nodeId, isSlow))
+      .catch((error: unknown) =>
+        this.#log.warn('marking node slow failed', { nodeId, err: error }),
+      );
+  }
+
+  #expired(nodeId: string, isHostUp: boolean): void {
+    const session = this.#sessions.get(nodeId);
+    this.#log.warn('node heartbeat missed', { nodeId, hasStream: session !== undefined, isHostUp });
     if (session !== undefined) {
       session.close(new ClusterError('DEADLINE_EXCEEDED', 'no heartbeat within the grace period'));
       this.#drop(session);
     }
-    this.#markDown(nodeId, 'heartbeat failure');
+    this.#markDown(nodeId, `heartbeat failure${isHostUp ? ', although its host answers' : ''}`);
   }
 
   #markDown(nodeId: string, message: string): void {
@@ -354,8 +392,9 @@ export class Dispatcher {
     });
     write.catch((error: unknown) => {
       this.#log.warn('marking node down failed, retrying', { nodeId, err: error });
-      if (this.isRunning && !this.#sessions.has(nodeId))
-        this.#liveness.watch(nodeId, this.#shared.periodMs);
+      if (!this.isRunning || this.#sessions.has(nodeId)) return;
+      this.#liveness.watch(nodeId, this.#shared.periodMs);
+      this.#liveness.stopped(nodeId);
     });
   }
 

@@ -58,6 +58,7 @@ export function dispatcherHandlers(options: DispatcherHandlerOptions): Dispatche
       return dispatcher.openSession(peer, {
         send: (message) => link.send(message),
         close: (error) => link.close(withLeader(error)),
+        isAcknowledged: link.isAcknowledged,
       });
     },
 

@@ -4,6 +4,7 @@ import { NodeDescription, NodeState, NodeStatus } from '#proto';
 import type { AgentHello, TunnelKey } from '#proto';
 import { requireMember } from '../objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
+import { withAllocatable } from './allocatable.ts';
 
 /** Maximum sessions one node may open within `windowMs`; more fail with UNAVAILABLE. */
 const registrationsMax = 20;
@@ -110,15 +111,15 @@ export function register(
   nowMs: number,
 ): void {
   const node = requireMember(tx, nodeId);
-  const description = checkedDescription(hello.description);
+  const description = withAllocatable(tx, node, checkedDescription(hello.description));
   const { status } = node;
   const isReady = status?.state === NodeState.READY && status.address === address;
-  if (isReady && isSameDescription(node.description, description)) return;
+  if (isReady && status.message === '' && isSameDescription(node.description, description)) return;
   tx.update('node', {
     ...node,
     description,
     status: isReady
-      ? status
+      ? { ...status, message: '' }
       : NodeStatus.create({ state: NodeState.READY, address, changedAtMs: nowMs }),
   });
 }
@@ -133,10 +134,19 @@ export function addressOf(hello: AgentHello, peerAddress: string): string {
 }
 
 /** Updates the description of a READY node. */
-export function describe(tx: WriteTransaction, nodeId: string, description: NodeDescription): void {
+export function describe(tx: WriteTransaction, nodeId: string, sent: NodeDescription): void {
   const node = requireMember(tx, nodeId);
-  if (!isSameDescription(node.description, checkedDescription(description)))
+  const description = withAllocatable(tx, node, checkedDescription(sent));
+  if (!isSameDescription(node.description, description))
     tx.update('node', { ...node, description });
+}
+
+/** Says in the status of a READY node that it is slow, or no longer says so. */
+export function setSlow(tx: WriteTransaction, nodeId: string, isSlow: boolean): void {
+  const node = tx.get('node', nodeId);
+  const message = isSlow ? 'tesserad is slow to respond, but its host answers' : '';
+  if (node?.status?.state === NodeState.READY && node.status.message !== message)
+    tx.update('node', { ...node, status: { ...node.status, message } });
 }
 
 /** Sets the node's state; false when it was removed or already has that state. */

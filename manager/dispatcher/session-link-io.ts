@@ -11,6 +11,7 @@ import {
   ownEncoding,
 } from '#proto';
 import type { SessionInput, SessionLink, SessionPeer } from './agent-session.ts';
+import { isAcknowledged } from './host-probes-io.ts';
 
 /** Messages queued for an agent that does not read; when full, the session ends and the agent starts a new one. */
 const waitingMax = 256;
@@ -60,6 +61,8 @@ class SocketLink implements SessionLink {
     this.#socket.end(encode(ManagerMessage.create({ body: { kind: 'end', end: last } })));
     this.#socket.setTimeout(endDeadlineMs, () => this.#socket.destroy());
   }
+
+  readonly isAcknowledged = (): Promise<boolean> => isAcknowledged(this.#socket);
 
   #write(message: ManagerMessage): void {
     if (this.#socket.write(encode(message))) return;

@@ -67,6 +67,7 @@ export function nodeWakes(old: Node, node: Node): readonly WakeEvent[] {
   if (!isSame(taintsOf(old), taintsOf(node))) events.push('node-taints');
   const {
     resources: had,
+    allocatable: offered,
     volumes: kept,
     pressures: _had,
     volumeReport: held,
@@ -74,12 +75,13 @@ export function nodeWakes(old: Node, node: Node): readonly WakeEvent[] {
   } = old.description ?? {};
   const {
     resources: has,
+    allocatable: offers,
     volumes,
     pressures: _has,
     volumeReport: holds,
     ...after
   } = node.description ?? {};
-  if (!isSame(had, has)) events.push('node-resources');
+  if (!isSame(had, has) || !isSame(offered, offers)) events.push('node-resources');
   const hasMoreSpace =
     (holds?.freeBytes ?? 0) > (held?.freeBytes ?? 0) ||
     !isSame(held?.filesystems, holds?.filesystems);

@@ -15707,19 +15707,25 @@ export const HeldImage: MessageCodec<HeldImage> = {
 export interface Heartbeat {
   readonly nowMs: number;
   readonly sequence: number;
+  readonly sentAtMs: number;
+  readonly isLast: boolean;
 }
 export const Heartbeat: MessageCodec<Heartbeat> = {
   typeName: 'tessera.v1.Heartbeat',
   fields: [
     { name: 'nowMs', number: 1, type: 'uint64', shape: 'one' },
     { name: 'sequence', number: 2, type: 'uint64', shape: 'one' },
+    { name: 'sentAtMs', number: 3, type: 'uint64', shape: 'one' },
+    { name: 'isLast', number: 4, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { nowMs: 0, sequence: 0, ...init };
+    return { nowMs: 0, sequence: 0, sentAtMs: 0, isLast: false, ...init };
   },
   write(m, w) {
     if (m.nowMs !== 0) w.uint32(8).uint64(safe(m.nowMs, 'nowMs'));
     if (m.sequence !== 0) w.uint32(16).uint64(safe(m.sequence, 'sequence'));
+    if (m.sentAtMs !== 0) w.uint32(24).uint64(safe(m.sentAtMs, 'sentAtMs'));
+    if (m.isLast !== false) w.uint32(32).bool(m.isLast);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15737,6 +15743,12 @@ export const Heartbeat: MessageCodec<Heartbeat> = {
           break;
         case 2:
           m.sequence = toSafe(r.uint64(), 'sequence');
+          break;
+        case 3:
+          m.sentAtMs = toSafe(r.uint64(), 'sentAtMs');
+          break;
+        case 4:
+          m.isLast = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24838,6 +24850,8 @@ export interface NodeDescription {
   readonly upgradeMethod: UpgradeMethod;
   readonly pressures: readonly NodePressure[];
   readonly volumeReport?: VolumeReport | undefined;
+  readonly systemReserve?: Resources | undefined;
+  readonly allocatable?: Resources | undefined;
 }
 export const NodeDescription: MessageCodec<NodeDescription> = {
   typeName: 'tessera.v1.NodeDescription',
@@ -24865,6 +24879,8 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     { name: 'upgradeMethod', number: 70, type: 'object', shape: 'one', names: UpgradeMethodNames },
     { name: 'pressures', number: 80, type: 'object', shape: 'list', message: (): MessageCodec<never> => NodePressure as MessageCodec<never> },
     { name: 'volumeReport', number: 90, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeReport as MessageCodec<never> },
+    { name: 'systemReserve', number: 130, type: 'object', shape: 'one', message: (): MessageCodec<never> => Resources as MessageCodec<never> },
+    { name: 'allocatable', number: 131, type: 'object', shape: 'one', message: (): MessageCodec<never> => Resources as MessageCodec<never> },
   ],
   create(init) {
     return { hostname: '', tesseraVersion: '', runtimeName: '', runtimeVersion: '', kernelVersion: '', operatingSystem: '', engineLabels: {}, dataPathAddress: '', routes: [], tunnelKeys: [], isIpv6Off: false, volumes: [], certificateRoot: '', problems: [], floatingAddresses: [], allowsPrivileged: false, allowedDevices: [], storeVersion: 0, upgradeMethod: 0, pressures: [], ...init };
@@ -24898,6 +24914,8 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
     if (m.upgradeMethod !== 0) w.uint32(560).int32(m.upgradeMethod);
     for (const v of m.pressures) NodePressure.write(v, w.uint32(642).fork()).ldelim();
     if (m.volumeReport !== undefined) VolumeReport.write(m.volumeReport, w.uint32(722).fork()).ldelim();
+    if (m.systemReserve !== undefined) Resources.write(m.systemReserve, w.uint32(1042).fork()).ldelim();
+    if (m.allocatable !== undefined) Resources.write(m.allocatable, w.uint32(1050).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24978,6 +24996,12 @@ export const NodeDescription: MessageCodec<NodeDescription> = {
           break;
         case 90:
           m.volumeReport = VolumeReport.read(r, r.uint32() + r.pos);
+          break;
+        case 130:
+          m.systemReserve = Resources.read(r, r.uint32() + r.pos);
+          break;
+        case 131:
+          m.allocatable = Resources.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);

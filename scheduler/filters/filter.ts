@@ -2,6 +2,7 @@
  * Filters: whether a node can run a task, judged by the node alone. Each rule has two forms: a fast
  * predicate for placement, and the message for a node that fails it.
  */
+import { allocatableOf } from '#proto';
 import { Availability, NodeState, TaintEffect, forbiddenOn } from '#proto';
 import type { Node, Placement, Task } from '#proto';
 import { nodeSatisfies, satisfiesConstraints } from './constraint.ts';
@@ -108,7 +109,7 @@ export function hasCapacity(
 ): boolean {
   const { demand, ports, perNodeMax } = requirements;
   return (
-    record.reserved.hasCapacityFor(demand, record.node.description?.resources) &&
+    record.reserved.hasCapacityFor(demand, allocatableOf(record.node)) &&
     (ports.length === 0 || record.ports.areFree(ports)) &&
     (perNodeMax === 0 || (service?.taskCounts.get(record.id) ?? 0) < perNodeMax)
   );
@@ -198,9 +199,7 @@ function capacityRefusal(
   if (ports.length > 0 && !record.ports.areFree(ports))
     return refusal('ports', "node(s) didn't have free ports for the requested pod ports", true);
   const shortages =
-    demand === noDemand
-      ? []
-      : record.reserved.shortages(demand, record.node.description?.resources);
+    demand === noDemand ? [] : record.reserved.shortages(demand, allocatableOf(record.node));
   if (shortages.length > 0)
     return {
       filter: 'resources',

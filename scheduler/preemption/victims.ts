@@ -1,4 +1,5 @@
 /** Preemption on one node: selects as few victims of lower priority as possible. */
+import { allocatableOf } from '#proto';
 import { TaskState } from '#proto';
 import type { Task } from '#proto';
 import type { ClusterView } from '../view/cluster-view.ts';
@@ -92,7 +93,7 @@ function trialOfResources({ view, task, requirements, record }: VictimsInput): T
   return {
     remove: ({ id }) => add(id, -1),
     restore: ({ id }) => add(id, 1),
-    fits: () => reserved.hasCapacityFor(demand, record.node.description?.resources),
+    fits: () => reserved.hasCapacityFor(demand, allocatableOf(record.node)),
     refusal: () => refuse({ ...record, reserved }, requirements, view.service(task.serviceId)),
   };
 }

@@ -7,6 +7,7 @@ import {
   NetworkSpec,
   NodeRoleNames,
   NodeSpec,
+  NodeState,
   NodeStateNames,
   ServiceSpec,
   TaskState,
@@ -97,6 +98,8 @@ function nodeView({ id, spec, status, description }: Node): View {
     name: description?.hostname ?? '',
     fields: {
       state: word(NodeStateNames, status?.state),
+      // A READY node only has a message while it is slow.
+      slow: status?.state === NodeState.READY && status.message !== '' ? 'true' : '',
       availability: word(AvailabilityNames, spec?.availability),
       role: word(NodeRoleNames, spec?.role),
     },

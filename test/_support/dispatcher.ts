@@ -35,6 +35,7 @@ export interface TestDispatcherOptions {
   /** The duration of each commit. */
   readonly commitDelayMs?: number;
   readonly isStarted?: boolean;
+  readonly probeHost?: (address: string) => Promise<boolean>;
 }
 
 /** Created together with the cluster, in one entry. */
@@ -55,6 +56,7 @@ export async function makeTestDispatcher(
     random: seededRandom(7),
     log: silentLogger,
     metrics: options.metrics ?? silentMetrics,
+    ...(options.probeHost && { probeHost: options.probeHost }),
   };
   const work = new AgentRequestRouter(parts);
   const images = new ImageIndex();

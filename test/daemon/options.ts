@@ -140,3 +140,14 @@ test('the source address for an unroutable host is unknown', async (t) => {
   // No interface has this name, so the kernel refuses to connect.
   t.is(await addressTowards('fe80::1%absent0'), undefined);
 });
+
+test('the reserve for the system is a size and a number of CPUs', (t) => {
+  const reserve = (given: Record<string, string>) => resolveOptions(given, {}).systemReserve;
+  t.deepEqual(reserve({}), { cpuNano: 0, memoryBytes: 384 << 20 });
+  t.deepEqual(reserve({ 'system-memory': '0', 'system-cpus': '0.5' }), {
+    cpuNano: 5e8,
+    memoryBytes: 0,
+  });
+  t.throws(() => reserve({ 'system-memory': 'much' }), { message: /--system-memory/ });
+  t.throws(() => reserve({ 'system-cpus': '-1' }), { message: /--system-cpus/ });
+});

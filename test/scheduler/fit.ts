@@ -64,6 +64,15 @@ const fits: readonly (readonly [string, TaskShape, TaskShape, string | undefined
   ['devices that the node lacks', {}, { generic: { fpga: 1 } }, '1 Insufficient fpga'],
   ['limits are ignored', {}, { cpus: 2 }, undefined],
 ];
+test('the reserve for the system is not available to tasks', (t) => {
+  const plain = nodeOf('n', { memoryBytes: 2000 });
+  const { description } = plain;
+  const allocatable = description?.resources && { ...description.resources, memoryBytes: 1600 };
+  const view = viewOf([{ ...plain, description: description && { ...description, allocatable } }]);
+  t.deepEqual(explain(view, taskOf('t', { memoryBytes: 1600 })).fitting, ['n']);
+  t.regex(explain(view, taskOf('t', { memoryBytes: 1601 })).summary, /Insufficient memory/);
+});
+
 test('reservations belong to the task, init containers have none', (t) => {
   const initContainers = [1, 2, 3].map((at) => ContainerSpec.create({ name: `init-${at}` }));
   const asked = taskOf('t', { cpus: 0.001, generic: { gpu: 3 } });

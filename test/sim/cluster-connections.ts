@@ -25,6 +25,7 @@ export interface SimEndpoint {
   readonly clock: VirtualClock;
   readonly network: ClusterNetwork;
   readonly process: SimProcess | undefined;
+  readonly hasPower?: boolean;
   /** Undefined while it is not running. */
   readonly manager: Manager | undefined;
 }
@@ -212,6 +213,10 @@ export function simTransport(
       await process.guard(
         manager.handlers.raftTransport.installSnapshot(parts, callerContext(host)),
       );
+    },
+    isAlive: async (id) => {
+      await process.guard(clock.wait(1));
+      return reach(addressOf(id)?.address ?? '')?.manager !== undefined;
     },
     probe: async (address) => {
       await clock.wait(network.delayMs());

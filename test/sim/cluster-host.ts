@@ -97,6 +97,8 @@ export class SimHost {
   readonly files = new SimulatedFiles();
   readonly storage = new SimulatedStorage();
   process: SimProcess | undefined;
+  /** Its kernel answers, with or without a daemon. */
+  hasPower = false;
   manager: Manager | undefined;
   agent: Agent | undefined;
   /** The current agent. */
@@ -142,6 +144,7 @@ export class SimHost {
     const process = new SimProcess(this.clock, this.#skewMs);
     const random = this.#options.random.fork(`boot${++this.#boots}`);
     this.process = process;
+    this.hasPower = true;
     if (this.isManager) this.#startManager(process, random.fork('manager'));
     if (this.#options.hasAgent !== false) this.#startAgent(process, random.fork('agent'));
   }
@@ -154,6 +157,7 @@ export class SimHost {
   /** Power failure: containers stop, and unsynced data may be lost. */
   cutPower(): void {
     this.#end(true);
+    this.hasPower = false;
     for (const disk of Object.values(this.#disks)) disk.crash(this.#options.random);
     this.runtime.reboot();
     this.networks.reboot();
@@ -202,6 +206,10 @@ export class SimHost {
       disk: (name) => guardPort(this.#disks[name], process),
       transport: (addressOf) => simTransport(this, process, hosts, addressOf),
       client: simMembershipClient(this, process, hosts),
+      probeHost: async (id) => {
+        await process.guard(this.clock.wait(1));
+        return hosts.byAddress(`${id}:7377`)?.hasPower === true && !this.network.isCut(this.id, id);
+      },
       packBackup,
       signer: noSigner,
       loops: this.#options.loops ?? orchestrationLoops,

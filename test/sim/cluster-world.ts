@@ -17,6 +17,7 @@ import { ReadinessTruth } from './cluster-readiness.ts';
 import { watchSlots } from './cluster-slots.ts';
 import { ClusterNetwork } from './cluster-network.ts';
 import { StackUser } from './cluster-stacks.ts';
+import { checkStall } from './cluster-stalls.ts';
 import { ClusterUser } from './cluster-user.ts';
 import { EitherVersion, releasedManagers } from './released-manager.ts';
 import type { MakeManager } from './released-manager.ts';
@@ -250,6 +251,8 @@ class ClusterWorld {
     if (this.#versions === undefined) await this.#reach(goal);
     else await this.#upgrade(this.#versions, goal, staying);
     this.#checkPromises();
+    const stall = this.random.fork('stall');
+    if (stall.below(3) === 0) await checkStall(this.clock, staying, this.checker, stall);
     await this.#readiness.withdrawOne(this.clock, staying, this.checker);
   }
 

@@ -78,6 +78,7 @@ function prettyNode(node: Node, volumes: readonly Volume[]): string {
     ['Architecture', description?.platform?.architecture ?? ''],
     ['CPUs', String((description?.resources?.cpuNano ?? 0) / 1e9)],
     ['Memory', humanMemory(description?.resources?.memoryBytes ?? 0)],
+    ['Allocatable', allocatableText(node)],
     ['Resources', genericText(description?.resources?.generic ?? {})],
     ['Sized volumes', roomText(node)],
     ['Runtime', `${description?.runtimeName ?? ''} ${description?.runtimeVersion ?? ''}`.trim()],
@@ -104,4 +105,10 @@ function prettyNode(node: Node, volumes: readonly Volume[]): string {
     ...(copies.length > 0 ? ['Cluster volumes:', ...copies] : []),
     ...(problems.length + pressures.length > 0 ? ['Problems:', ...pressures, ...problems] : []),
   ].join('\n')}\n\n`;
+}
+
+function allocatableText({ description }: Node): string {
+  if (description?.allocatable === undefined) return '';
+  const { cpuNano, memoryBytes } = description.allocatable;
+  return `${cpuNano / 1e9} CPUs, ${humanMemory(memoryBytes)}`;
 }

@@ -91,6 +91,7 @@ function addNodes(
     throw refused(`--add-nodes ${count}: a simulation has 1 to ${nodesMax} nodes`);
   const like = largest(cluster);
   const has = like?.description?.resources;
+  const reserve = like?.description?.systemReserve;
   const report = like?.description?.volumeReport;
   const first = cluster.nodes.size;
   for (let at = 1; at <= count; at++) {
@@ -111,6 +112,11 @@ function addNodes(
       description: NodeDescription.create({
         hostname: `new-${first + at}`,
         resources: given,
+        allocatable: {
+          ...given,
+          cpuNano: Math.max(0, given.cpuNano - (reserve?.cpuNano ?? 0)),
+          memoryBytes: Math.max(0, given.memoryBytes - (reserve?.memoryBytes ?? 0)),
+        },
         platform,
         volumeReport: report && { ...report, copies: [] },
       }),

@@ -160,7 +160,7 @@ function usesOf(before: Layout, after: Layout): readonly NodeUse[] {
       return NodeUse.create({
         hostname: hostname(node, id),
         what: changeOf(before.nodes.get(id), after.nodes.get(id)),
-        capacity: node?.description?.resources,
+        capacity: node?.description?.allocatable ?? node?.description?.resources,
         tasksBefore: old.tasks,
         tasksAfter: now.tasks,
         cpuNanoBefore: old.cpuNano,

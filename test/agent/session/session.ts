@@ -155,3 +155,13 @@ test('no status is sent before the full set of assignments is applied', async (t
   world.manager.isWelcoming = true;
   await world.reaches('t1', TaskState.FAILED, 30_000);
 });
+
+test('an agent that was stalled does not blame the manager', async (t) => {
+  const world = new AgentWorld();
+  await world.begin();
+  await world.clock.advance(10_000);
+  const monotonic = world.clock.monotonic.bind(world.clock);
+  world.clock.monotonic = () => monotonic() + 4_000;
+  await world.clock.advance(10_000);
+  t.is(world.manager.sessions, 1);
+});
