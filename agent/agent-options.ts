@@ -1,5 +1,6 @@
 import type { Basics, Ms } from '#lib';
 import type { NodeDescription, SessionInfo, PortState } from '#proto';
+import type { FloatingAddresses } from './addresses/port.ts';
 import type { OpenObject } from './object-store/object-store.ts';
 import type { OpenNetworkProbe } from './health/probes.ts';
 import type { HostFiles } from './host/host-files.ts';
@@ -20,6 +21,8 @@ import type { NetworkDiagnostics } from './requests/network-diagnostics.ts';
 export interface AgentOptions extends Basics {
   /** Serves the cluster's routes. Default: none. */
   readonly ingressProxy?: IngressProxy;
+  /** Omitted on a simulated host. */
+  readonly floatingAddresses?: FloatingAddresses;
   /** Tries a TCP connection, for `tsctl why`. Omitted on a simulated host. */
   readonly probePort?: (address: string, port: number) => Promise<PortState>;
   readonly nodeId: string;

@@ -47,6 +47,7 @@ export { Upgrader } from './host/upgrade/upgrader.ts';
 export { packageHost } from './host/upgrade/package-host-io.ts';
 export { proxyError, proxyFromEnvironment } from './images/proxy.ts';
 export type { ProxySettings } from './images/proxy.ts';
+export type { FloatingAddresses } from './addresses/port.ts';
 export type { IngressProxy, ProxyState } from './ingress/proxy-port.ts';
 export { SimulatedProxy } from './ingress/simulated-proxy.ts';
 export { sendToDrain } from './logs/drain-io.ts';

@@ -46,6 +46,16 @@ remove_containers() {
     note "containerd's namespace '$namespace' is not empty: see 'ctr -n $namespace snapshots ls'"
 }
 
+remove_addresses() {
+  [ -e "$run/addresses/floating.sh" ] || return 0
+  if [ -d /run/systemd/system ] && [ "$run" = /run/tessera ]; then
+    systemctl stop tessera-addresses.service 2>/dev/null || :
+    systemctl reset-failed tessera-addresses.service 2>/dev/null || :
+  fi
+  bash "$run/addresses/floating.sh" stop || :
+  bash "$run/addresses/floating.sh" route || :
+}
+
 remove_proxy() {
   [ -d "$run/proxy" ] || return 0
   if [ -d /run/systemd/system ] && [ "$run" = /run/tessera ]; then
@@ -88,7 +98,7 @@ remove_networks() {
 remove_rules() {
   nft list tables | while read -r _ family name; do
     case $name in
-    tessera | tessera_overlay | tessera_mesh | tessera_fast | tessera_user)
+    tessera | tessera_overlay | tessera_mesh | tessera_fast | tessera_user | tessera_addresses)
       ! nft delete table "$family" "$name" || deleted 'nftables table' "$family $name"
       ;;
     esac
@@ -196,11 +206,12 @@ remove_files() {
   unmount_disks
   [ ! -d "$data" ] || remove_from "$data" /var/lib/tessera agent agent.key certificates first.bin image join.json keys.json logs node.json \
     pid raft tasks volumes
-  [ ! -d "$run" ] || remove_from "$run" /run/tessera networks.json proxy secrets sysctls tessera.sock
+  [ ! -d "$run" ] || remove_from "$run" /run/tessera addresses networks.json proxy secrets sysctls tessera.sock
   rm -rf --one-file-system /var/cache/tessera
 }
 
 remove_all() {
+  remove_addresses
   remove_proxy
   remove_containers
   remove_networks

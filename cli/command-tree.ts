@@ -282,6 +282,18 @@ const userCommands: readonly LeafCommand[] = [
   leaf('rm', 'Remove one or more users', () => import('./commands/user/rm.ts'), 'remove'),
 ];
 
+const addressCommands: readonly LeafCommand[] = [
+  leaf('create', 'Create a floating address', () => import('./commands/address/create.ts')),
+  leaf('ls', 'List floating addresses', () => import('./commands/address/ls.ts'), 'list'),
+  leaf(
+    'inspect',
+    'Show which nodes can hold an address',
+    () => import('./commands/address/inspect.ts'),
+  ),
+  leaf('move', 'Move an address to another node', () => import('./commands/address/move.ts')),
+  leaf('rm', 'Remove one or more addresses', () => import('./commands/address/rm.ts'), 'remove'),
+];
+
 const certificateCommands: readonly LeafCommand[] = [
   leaf(
     'ls',
@@ -468,6 +480,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     ),
   ],
   'Management Commands:': [
+    { name: 'address', summary: 'Manage floating addresses', commands: addressCommands },
     { name: 'alert', summary: 'Manage alerts', commands: alertCommands },
     { name: 'auth', summary: 'Log in, and inspect your own access', commands: authCommands },
     {

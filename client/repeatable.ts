@@ -13,7 +13,7 @@ const pathsOf = (...names: readonly (keyof typeof ControlService)[]): ReadonlySe
 const removals = pathsOf(
   ...(['removeService', 'removeStack', 'removeNetwork', 'removeSecret', 'removeConfig'] as const),
   ...(['removeNode', 'removeUser', 'removeDevice', 'removeToken', 'removeLogDrain'] as const),
-  ...(['removeAlertSilence', 'removeAlertChannel', 'logoutRegistry'] as const),
+  ...(['removeAlertSilence', 'removeAlertChannel', 'logoutRegistry', 'removeAddress'] as const),
 );
 
 /** A second call sets the same state, or is refused because its name is taken or its version is stale. */

@@ -6,6 +6,7 @@ import { ImageCopier, ImagePruner, ReportedImages } from './images/index.ts';
 import type { MemberId } from 'raft-ts';
 import { credentialReaper } from './auth/credential-reaper.ts';
 import { askProxy } from './agent-requests/ask-proxy.ts';
+import { AddressLoop, observeAddresses } from './addresses/index.ts';
 import { Alerts } from './alerts/index.ts';
 import { AuditLog } from './audit/index.ts';
 import { History, OutputCollector } from './history/index.ts';
@@ -126,6 +127,7 @@ export class Manager {
     const reported = { images, reportedImages, demand: this.#demand };
     this.#dispatcher = new Dispatcher({ ...options, store: this.store, work, ...reported });
     observeVolumes({ ...own, isLeader: () => this.isLeader() });
+    observeAddresses({ ...own, isLeader: () => this.isLeader() });
     const { alertSender: sender } = options;
     const managers = (): ReplicationStatus => this.status();
     const alerts =
@@ -345,6 +347,7 @@ export class Manager {
       logins: () => loginRefresher(dependencies),
       ...this.#options.loops(dependencies),
       dispatcher: () => this.#dispatcher,
+      addresses: () => new AddressLoop(dependencies),
       canaries: () => new CanaryWatcher({ ...dependencies, work }),
       ...(history && { outputs: () => new OutputCollector({ ...dependencies, work, history }) }),
       autoscaler: () =>

@@ -59,7 +59,12 @@ export async function writePackageFiles(options: PackageOptions): Promise<void> 
   }
   copyPackages(unbundledPackages, project, join(root, home));
 
-  for (const unit of ['tesserad.service', 'tessera-shutdown.service', 'tessera-proxy.service'])
+  for (const unit of [
+    'tesserad.service',
+    'tessera-shutdown.service',
+    'tessera-proxy.service',
+    'tessera-addresses.service',
+  ])
     copy(join(packaging, unit), `usr/lib/systemd/system/${unit}`);
   copy(
     join(packaging, 'containerd.conf'),

@@ -25,6 +25,7 @@ const alone: readonly string[] = [
   'busy-hosts',
   'dashboard',
   'deployments',
+  'floating-address',
   'linearizability',
   'load-balancer',
   'managers',

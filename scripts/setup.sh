@@ -19,6 +19,8 @@ rsync rsync
 btrfs btrfs-progs
 mkfs.ext4 e2fsprogs
 haproxy haproxy
+keepalived keepalived
+arping iputils-arping
 ping iputils-ping"
 to_test="
 crun crun

@@ -1,6 +1,6 @@
 import { ClusterError, parseIpAddress } from '#lib';
 import { PortState, ProxyReport } from '#proto';
-import type { PortProbe, WorkCheckProxy } from '#proto';
+import type { PortProbe, WorkCheckProxy, WorkProbeAddress } from '#proto';
 import { sendUp } from './request-context.ts';
 import type { RequestContext } from './request-context.ts';
 
@@ -24,4 +24,14 @@ export async function checkProxy(request: WorkCheckProxy, context: RequestContex
   });
   const proxyReport = ProxyReport.create({ agentStartedAtMs: startedAtMs, tasks, probes });
   await sendUp(context, { kind: 'proxyReport', proxyReport });
+}
+
+export async function probeAddress(
+  request: WorkProbeAddress,
+  context: RequestContext,
+): Promise<void> {
+  const addressProbe = await context.proxy.floatingAddresses?.probe(request);
+  if (addressProbe === undefined)
+    throw new ClusterError('UNIMPLEMENTED', 'this node does not support floating addresses');
+  await sendUp(context, { kind: 'addressProbe', addressProbe });
 }

@@ -1,5 +1,6 @@
 import type { Clock, Ms } from '#lib';
 import type { PortState, WorkUp } from '#proto';
+import type { FloatingAddresses } from '../addresses/port.ts';
 import type { IngressProxy } from '../ingress/proxy-port.ts';
 import type { HostFiles } from '../host/host-files.ts';
 import type { Upgrader } from '../host/upgrade/upgrader.ts';
@@ -15,6 +16,7 @@ import type { NetworkDiagnostics } from './network-diagnostics.ts';
 
 export interface ProxyAccess {
   readonly ingressProxy?: IngressProxy | undefined;
+  readonly floatingAddresses?: FloatingAddresses | undefined;
   /** Omitted on a simulated host. */
   readonly probePort?: ((address: string, port: number) => Promise<PortState>) | undefined;
   /** The proxy's counts begin anew with each start of the agent. */

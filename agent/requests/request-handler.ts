@@ -24,7 +24,7 @@ import {
   resolveImage,
 } from './images.ts';
 import { streamLogs } from './logs.ts';
-import { checkProxy } from './proxy.ts';
+import { checkProxy, probeAddress } from './proxy.ts';
 import { readStats } from './stats.ts';
 import { diagnoseNetworks, tracePackets } from './networks.ts';
 import type { NetworkDiagnostics } from './network-diagnostics.ts';
@@ -81,8 +81,13 @@ export class RequestHandler {
 
   constructor(options: RequestHandlerOptions) {
     this.#options = options;
-    const { ingressProxy, probePort, clock } = options;
-    this.#proxy = { ingressProxy, probePort, startedAtMs: Math.round(clock.now()) };
+    const { ingressProxy, floatingAddresses, probePort, clock } = options;
+    this.#proxy = {
+      ingressProxy,
+      floatingAddresses,
+      probePort,
+      startedAtMs: Math.round(clock.now()),
+    };
     this.#done = options.metrics.counter(
       'tessera_agent_work_total',
       'Work requests from managers, by kind and outcome.',
@@ -226,6 +231,8 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
       return readRecentUsage(kind.readRecentUsage, context);
     case 'checkProxy':
       return checkProxy(kind.checkProxy, context);
+    case 'probeAddress':
+      return probeAddress(kind.probeAddress, context);
     case 'loadImage':
       return loadImage(kind.loadImage, context);
     case 'pullImage':

@@ -2,6 +2,7 @@
 import { ClusterError } from '#lib';
 import { ControlService, StackChangeKind, StackState } from '#proto';
 import type { DeployStackRequest, StackSpec, DeployStackResponse, StackStatus } from '#proto';
+import { provideAddresses } from '../addresses.ts';
 import type { Connection } from '../connection.ts';
 import { lateWarnings } from '../updates.ts';
 import { requireRouteSupport } from '../route-support.ts';
@@ -51,6 +52,7 @@ export async function startDeployment(
   const answer = await connection.call(ControlService.deployStack, { ...request, spec }, limits);
   return {
     ...answer,
+    warnings: [...answer.warnings, ...(await provideAddresses(connection, spec.services))],
     name: spec.name,
     revision: answer.stack?.revision ?? 0,
     services: spec.services.map(({ name }) => name),

@@ -38,6 +38,7 @@ import { kernelHost, Overlay } from '#agent/network/overlay/index';
 import { fileKeyStore, kernelWireGuard, WireGuard } from '#agent/network/wireguard/index';
 import { probePort } from '#proto/port-probe-io';
 import type { MakeAgentHost } from './hosted-agent-io.ts';
+import { lazyAddresses } from './lazy-addresses-io.ts';
 import { lazyProxy } from './lazy-proxy-io.ts';
 import type { Options } from '../options/options.ts';
 import type { Basics } from '../interfaces.ts';
@@ -159,6 +160,7 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
       // The order matters: tunnels before bridges, and bridges before the name server, which listens on their addresses.
       networkConsumers: [wireGuard, overlay, loadBalancer, names, doctor, firewalls],
       ingressProxy: lazyProxy(basics, join(options.runDirectory, 'proxy'), hostHasIpv6()),
+      floatingAddresses: lazyAddresses(basics, join(options.runDirectory, 'addresses')),
       networkDiagnostics: doctor,
       probePort,
       peerLink: tcpPeerLink(basics),

@@ -2,6 +2,7 @@
 import { Agent, fileStorage, genericCounts, ManagerConnections, ManagerAddresses } from '#agent';
 import { requireKnownFormats, SocketRelay, streamConnector } from '#agent';
 import type {
+  FloatingAddresses,
   GenericResources,
   HostFiles,
   HostMonitor,
@@ -41,6 +42,8 @@ export interface AgentHost {
   readonly networkConsumers: readonly NetworkConsumer[];
   /** Serves the cluster's routes. Default: none. */
   readonly ingressProxy?: IngressProxy;
+  /** Undefined on a simulated host. */
+  readonly floatingAddresses?: FloatingAddresses;
   /** Tries a TCP connection, for `tsctl why`. Omitted on a simulated host. */
   readonly probePort?: (address: string, port: number) => Promise<PortState>;
   /** Undefined on a simulated host. */
@@ -155,6 +158,7 @@ class HostedAgent implements AgentPart {
     this.#stopping.abort(new ClusterError('CANCELLED', 'the agent is stopping'));
     await this.#booting;
     await this.#agent?.stop(await this.#isRestart?.());
+    await this.#host?.floatingAddresses?.close();
     await this.#host?.ingressProxy?.close();
     await this.#host?.close();
   }
@@ -166,6 +170,12 @@ class HostedAgent implements AgentPart {
         'the container runtime does not respond: stop the remaining containers manually',
       );
     try {
+      // While the proxy and the tasks still serve.
+      await this.#host?.floatingAddresses?.leave().catch((error: unknown) =>
+        this.#parameters.log.error('floating addresses were not removed', {
+          err: messageOf(error),
+        }),
+      );
       await this.#agent.drainAll(drainDeadlineMs);
     } finally {
       await this.#host?.ingressProxy?.leave();
@@ -197,6 +207,7 @@ class HostedAgent implements AgentPart {
       onManagerTime: (nowMs) => this.#monitor?.setManagerTime(nowMs),
       onSession: (info) => {
         host.runtime.registries?.setLogins(info.registryLogins);
+        host.floatingAddresses?.apply(info.floatingAddresses);
         this.#relay.leaveOthers(connections.address);
         this.#parameters.onSession(info);
       },
@@ -204,6 +215,10 @@ class HostedAgent implements AgentPart {
     if (this.#monitor !== undefined) this.#monitor.onChange = () => this.#agent?.describeNow();
     if (host.ingressProxy !== undefined)
       host.ingressProxy.onProblems = () => this.#agent?.describeNow();
+    if (host.floatingAddresses !== undefined) {
+      host.floatingAddresses.onReports = () => this.#agent?.describeNow();
+      host.floatingAddresses.isRemoved = () => Boolean(this.#agent?.refusal);
+    }
     this.#agent.start();
   }
 
@@ -257,6 +272,7 @@ async function describe(
     hostname: hostname(),
     dataPathAddress,
     routes: known ?? [],
+    floatingAddresses: host.floatingAddresses?.reports() ?? [],
     volumes: volumes.slice(0, volumesMax),
     isIpv6Off: !hasIpv6,
     allowsPrivileged: host.allowances?.allowsPrivileged ?? false,

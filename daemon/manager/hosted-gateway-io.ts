@@ -128,11 +128,13 @@ export class HostedGateway {
     this.#problem = problem;
   }
 
-  /** Every manager has the key of the root, so it signs its own. A new root or host name takes a new certificate. */
+  /** Every manager has the key of the root, so it signs its own. A new root, host name or floating address takes a new certificate. */
   async #currentCertificate(cluster: Cluster | undefined): Promise<Issued> {
     const { record, store, clock } = this.#options;
     const nodeName = store.view((tx) => tx.get('node', record.nodeId)?.description?.hostname);
     const hosts = [record.advertiseAddress, record.listenAddress].map(hostOf);
+    const floating = store.view((tx) => [...tx.list('floatingAddress')]);
+    hosts.push(...floating.map(({ spec }) => spec?.address ?? ''));
     const names = [...hosts, nodeName ?? '', hostname(), 'localhost', '127.0.0.1', '::1'];
     const key = [signingDigest(cluster), ...names].join(' ');
     const nowMs = clock.now();

@@ -30,6 +30,7 @@ export type AgentAnswer = Extract<
       | 'nodeUsage'
       | 'recentUsage'
       | 'proxyReport'
+      | 'addressProbe'
       | 'imagePart'
       | 'nodeTaskStats';
   }
@@ -282,6 +283,7 @@ export class AgentRequestRouter {
       case 'nodeUsage':
       case 'recentUsage':
       case 'proxyReport':
+      case 'addressProbe':
       case 'imagePart':
       case 'nodeTaskStats':
         // The request is done once the reader has stopped reading.

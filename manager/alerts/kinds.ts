@@ -37,6 +37,12 @@ const kinds = {
   'crash-loop': kind(2, 'a task fails again and again'),
   'out-of-memory': kind(0, 'a task was killed for lack of memory'),
   'route-failing': kind(2, 'the requests of a route fail', { flaps, version: 6 }),
+  'address-not-held': kind(1, 'no node holds a floating address', { flaps, version: 8 }),
+  'address-held-twice': kind(1, 'several nodes hold a floating address', { flaps, version: 8 }),
+  'address-provider-failing': kind(5, "the calls of an address's provider fail", {
+    flaps,
+    version: 8,
+  }),
   'autoscaler-at-max': kind(15, 'a service needs more than its maximum'),
   'deployment-failed': kind(0, 'a deployment or update has failed'),
   'job-failed': kind(0, 'the last run of a job has failed'),

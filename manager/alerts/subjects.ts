@@ -11,6 +11,7 @@ const types = {
   node: 'node',
   stack: 'stack',
   volume: 'volume',
+  floatingAddress: 'address',
   certificate: 'certificate',
   alertChannel: 'channel',
   service: 'service',
@@ -38,6 +39,8 @@ export function subjectsOfEvent(event: StoreEvent): readonly string[] {
     case 'node': {
       const { kind, object: node, old } = event;
       const subjects = [`node/${node.id}`];
+      if ([node, old].some((one) => one?.description?.floatingAddresses.length))
+        subjects.push(groups.table('floatingAddress'));
       if ((node.managerStatus ?? old?.managerStatus) !== undefined)
         subjects.push(groups.table('cluster'));
       if (kind === 'remove' || isDown(node) !== isDown(old))
@@ -50,6 +53,7 @@ export function subjectsOfEvent(event: StoreEvent): readonly string[] {
       return [`stack/${event.object.id}`, groups.servicesOfStack(event.object.name)];
     case 'service':
     case 'volume':
+    case 'floatingAddress':
     case 'certificate':
     case 'alertChannel':
       return [`${types[event.table]}/${event.object.id}`];

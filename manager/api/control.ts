@@ -30,6 +30,7 @@ import { imageHandlers } from './images/images.ts';
 import { localVolumeHandlers } from './volumes/local-volumes.ts';
 import { logDrainHandlers } from './cluster/log-drains.ts';
 import { logHandlers } from './services/logs.ts';
+import { addressHandlers } from './networks/addresses.ts';
 import { networkHandlers } from './networks/networks.ts';
 import { routeHandlers } from './networks/routes.ts';
 import { nodeHandlers } from './nodes/nodes.ts';
@@ -98,6 +99,7 @@ const groups = [
   resolveHandlers,
   registryLoginHandlers,
   diagnoseHandlers,
+  addressHandlers,
   routeHandlers,
   ownAccessHandlers,
 ] as const;

@@ -84,6 +84,11 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   testAlertChannel: write('alert-channel', 'test', 'admin'),
   removeAlertChannel: write('alert-channel', 'remove', 'admin'),
 
+  listAddresses: read('address', 'list', 'viewer'),
+  createAddress: write('address', 'create', 'admin'),
+  moveAddress: write('address', 'move', 'admin'),
+  removeAddress: write('address', 'remove', 'admin'),
+
   listNodes: read('node', 'list', 'viewer'),
   getNode: read('node', 'inspect', 'viewer'),
   updateNode: write('node', 'update', 'admin'),

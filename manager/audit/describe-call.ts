@@ -34,7 +34,10 @@ interface Named {
   readonly image?: string;
   readonly registry?: string;
   readonly nodeRef?: string;
-  readonly spec?: { readonly name?: string };
+  readonly spec?: { readonly name?: string; readonly address?: string };
+  /** Of a floating address. */
+  readonly address?: string;
+  readonly node?: string;
   readonly description?: { readonly hostname: string };
   readonly grants?: unknown;
   readonly start?: ExecStart;
@@ -81,6 +84,7 @@ const withoutLogin = (text: string): string => text.replace(/^.*@(?!sha\d+:)/s, 
 function nameIn(tx: ReadTransaction, resource: string, named: Named): string {
   const { ref = named.start?.ref, image, registry } = named;
   if (image !== undefined || registry !== undefined) return withoutLogin(image ?? registry ?? '');
+  if (resource === 'address') return named.address ?? named.spec?.address ?? '';
   const given = ref ?? named.spec?.name ?? named.name ?? named.nodeRef ?? '';
   // A user may have typed the address, which is a secret, as the name.
   if (['log-drain', 'alert-channel'].includes(resource) && /[:/]/.test(given)) return '';
@@ -125,6 +129,7 @@ function detailOf(named: Named, method = ''): string {
   if (start !== undefined) return execDetail(start);
   if (toRevision > 0) return `rolled back to revision ${toRevision}`;
   if (rollback === true) return 'rolled back';
+  if (method === 'moveAddress') return named.node ? `to ${named.node}` : '';
   if (method.startsWith('clone')) return `as ${named.name ?? ''}`;
   return Array.isArray(grants) ? (grants as Grant[]).slice(0, 16).map(grantText).join(', ') : '';
 }

@@ -135,6 +135,7 @@ export class AgentSession implements StatusSource {
       rootCertificatePem: shared.rootCertificatePem,
       registryLogins: [...shared.registryLogins],
       logs: shared.logs,
+      floatingAddresses: shared.floatingAddresses,
       renewalSpreadMs: shared.renewalSpreadMs,
     });
     this.send(ManagerMessage.create({ body: { kind: 'session', session } }));

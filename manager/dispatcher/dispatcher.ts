@@ -3,6 +3,7 @@ import type { Clock, Counter, Gauge, Logger, Metrics, Ms, Random } from '#lib';
 import { NodeState } from '#proto';
 import type { AgentHello, AgentMessage, Node, NodeDescription } from '#proto';
 import type { ImageIndex } from '#scheduler';
+import { concernsAddresses } from '../addresses/index.ts';
 import type { ReportedImages } from '../images/index.ts';
 import type { Demand } from '../ingress/demand.ts';
 import type { Commit, Store, StoreEvent, Subscription } from '../store/types.ts';
@@ -401,6 +402,7 @@ export class Dispatcher {
   #onCommit({ events }: Commit): void {
     this.#options.store.view((tx) => this.#networks.take(tx, events));
     for (const event of events) this.#onEvent(event);
+    if (this.#options.store.view((tx) => concernsAddresses(tx, events))) this.#onCluster();
   }
 
   #onEvent(event: StoreEvent): void {

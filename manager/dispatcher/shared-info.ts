@@ -1,6 +1,7 @@
 import type { Ms, Random } from '#lib';
-import { LogSettings, RegistryLogin } from '#proto';
+import { AddressPlan, LogSettings, RegistryLogin } from '#proto';
 import type { Cluster } from '#proto';
+import { addressPlans } from '../addresses/index.ts';
 import { trustBundle } from '../ca/root-rotation.ts';
 import type { ReadTransaction } from '../store/types.ts';
 
@@ -34,6 +35,7 @@ export class SharedInfo {
   #rootCertificatePem: Uint8Array = new Uint8Array(0);
   #registryLogins: readonly RegistryLogin[] = [];
   #logs = LogSettings.create();
+  #floatingAddresses: readonly AddressPlan[] = [];
   #wantedPeriodMs: Ms = 0;
   #renewalSpreadMs: Ms = renewalSpreadMinMs;
   #periodMs: Ms = periodDefaultMs;
@@ -53,6 +55,10 @@ export class SharedInfo {
 
   get registryLogins(): readonly RegistryLogin[] {
     return this.#registryLogins;
+  }
+
+  get floatingAddresses(): readonly AddressPlan[] {
+    return this.#floatingAddresses;
   }
 
   get logs(): LogSettings {
@@ -89,7 +95,9 @@ export class SharedInfo {
       drains: drains.filter(({ format }) => format === ''),
       formattedDrains: drains.filter(({ format }) => format !== ''),
     });
+    const plans = addressPlans(tx);
     const isSame =
+      Buffer.compare(bytesOfPlans(plans), bytesOfPlans(this.#floatingAddresses)) === 0 &&
       Buffer.compare(LogSettings.encode(logs), LogSettings.encode(this.#logs)) === 0 &&
       areSameLogins(registryLogins, this.#registryLogins) &&
       addresses.join() === this.#managerAddresses.join() &&
@@ -98,6 +106,7 @@ export class SharedInfo {
     this.#rootCertificatePem = certificate;
     this.#registryLogins = registryLogins;
     this.#logs = logs;
+    this.#floatingAddresses = plans;
     this.#wantedPeriodMs = cluster?.spec?.heartbeatPeriodMs ?? 0;
     return this.adjustPeriod(sessions) || !isSame;
   }
@@ -120,6 +129,9 @@ export class SharedInfo {
     return [...leader, ...others];
   }
 }
+
+const bytesOfPlans = (plans: readonly AddressPlan[]): Uint8Array =>
+  Buffer.concat(plans.map((one) => AddressPlan.encode(one)));
 
 function areSameLogins(a: readonly RegistryLogin[], b: readonly RegistryLogin[]): boolean {
   if (a === b) return true;

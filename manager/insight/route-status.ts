@@ -10,6 +10,7 @@ import {
   RouteStatus,
 } from '#proto';
 import type { Endpoint, ListRoutesRequest, Node, Route, RouteProbe, Service, Task } from '#proto';
+import { holdersOf, textOf } from '../addresses/holders.ts';
 import { dataPathAddress, endpointOn, withoutPort } from '../dispatcher/network-content.ts';
 import { certificateStatus } from '../ingress/certificates/status.ts';
 import { gatewayRouteOf } from '../ingress/gateway-route.ts';
@@ -30,10 +31,14 @@ const isReady = ({ status }: Node): boolean => status?.state === NodeState.READY
 
 export function ingressNodes(tx: ReadTransaction): readonly IngressNode[] {
   const spec = ingressSpecOf(tx);
+  const floating = [...(tx.unscoped ?? tx).list('floatingAddress')].flatMap((address) =>
+    holdersOf(tx, address).map(({ id }) => ({ id, address: textOf(address) })),
+  );
   const nodes = [...tx.list('node')].map((node) => {
     const { id, status, managerStatus, description } = node;
     const given = [status?.address ?? '', managerStatus?.address ?? ''].map(withoutPort);
-    const addresses = [...new Set([...given, dataPathAddress(node)])];
+    const held = floating.flatMap((one) => (one.id === id ? one.address : []));
+    const addresses = [...new Set([...given, dataPathAddress(node), ...held])];
     return IngressNode.create({
       nodeId: id,
       hostname: description?.hostname || id,

@@ -54,6 +54,14 @@ export function requireUnusedFile(
         `secret ${name} is in use by the backups of volume ${volume.name}: disable them with` +
           ` 'tsctl volume update --backup-every none ${volume.name}'`,
       );
+  for (const { spec: address } of kind === 'secret'
+    ? (tx.unscoped ?? tx).list('floatingAddress')
+    : [])
+    if (address?.secret.toLowerCase() === name.toLowerCase())
+      throw new ClusterError(
+        'FAILED_PRECONDITION',
+        `secret ${name} is in use by the floating address ${address.address}: remove that first`,
+      );
   for (const routed of kind === 'secret' ? servicesWithRouteSecret(tx.unscoped ?? tx, name) : [])
     throw new ClusterError(
       'FAILED_PRECONDITION',

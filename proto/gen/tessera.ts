@@ -3071,19 +3071,22 @@ export const FloatingAddressSpec: MessageCodec<FloatingAddressSpec> = {
 export interface AddressMember {
   readonly nodeId: string;
   readonly localAddress: string;
+  readonly machineId: string;
 }
 export const AddressMember: MessageCodec<AddressMember> = {
   typeName: 'tessera.v1.AddressMember',
   fields: [
     { name: 'nodeId', number: 1, type: 'string', shape: 'one' },
     { name: 'localAddress', number: 2, type: 'string', shape: 'one' },
+    { name: 'machineId', number: 3, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { nodeId: '', localAddress: '', ...init };
+    return { nodeId: '', localAddress: '', machineId: '', ...init };
   },
   write(m, w) {
     if (m.nodeId !== '') w.uint32(10).string(m.nodeId);
     if (m.localAddress !== '') w.uint32(18).string(m.localAddress);
+    if (m.machineId !== '') w.uint32(26).string(m.machineId);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -3101,6 +3104,9 @@ export const AddressMember: MessageCodec<AddressMember> = {
           break;
         case 2:
           m.localAddress = r.string();
+          break;
+        case 3:
+          m.machineId = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -3167,6 +3173,8 @@ export interface AddressPlan {
   readonly excludedNodeIds: readonly string[];
   readonly wantedNodeId: string;
   readonly needsProxy: boolean;
+  readonly apiPort: number;
+  readonly managers: readonly AddressMember[];
 }
 export const AddressPlan: MessageCodec<AddressPlan> = {
   typeName: 'tessera.v1.AddressPlan',
@@ -3177,9 +3185,11 @@ export const AddressPlan: MessageCodec<AddressPlan> = {
     { name: 'excludedNodeIds', number: 4, type: 'string', shape: 'list' },
     { name: 'wantedNodeId', number: 5, type: 'string', shape: 'one' },
     { name: 'needsProxy', number: 6, type: 'bool', shape: 'one' },
+    { name: 'apiPort', number: 7, type: 'uint32', shape: 'one' },
+    { name: 'managers', number: 8, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressMember as MessageCodec<never> },
   ],
   create(init) {
-    return { address: '', routerId: 0, members: [], excludedNodeIds: [], wantedNodeId: '', needsProxy: false, ...init };
+    return { address: '', routerId: 0, members: [], excludedNodeIds: [], wantedNodeId: '', needsProxy: false, apiPort: 0, managers: [], ...init };
   },
   write(m, w) {
     if (m.address !== '') w.uint32(10).string(m.address);
@@ -3188,6 +3198,8 @@ export const AddressPlan: MessageCodec<AddressPlan> = {
     for (const v of m.excludedNodeIds) w.uint32(34).string(v);
     if (m.wantedNodeId !== '') w.uint32(42).string(m.wantedNodeId);
     if (m.needsProxy !== false) w.uint32(48).bool(m.needsProxy);
+    if (m.apiPort !== 0) w.uint32(56).uint32(m.apiPort);
+    for (const v of m.managers) AddressMember.write(v, w.uint32(66).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -3217,6 +3229,12 @@ export const AddressPlan: MessageCodec<AddressPlan> = {
           break;
         case 6:
           m.needsProxy = r.bool();
+          break;
+        case 7:
+          m.apiPort = r.uint32();
+          break;
+        case 8:
+          m.managers.push(AddressMember.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -16090,6 +16108,7 @@ export interface SessionInfo {
   readonly renewalSpreadMs: number;
   readonly registryLogins: readonly RegistryLogin[];
   readonly logs?: LogSettings | undefined;
+  readonly floatingAddresses: readonly AddressPlan[];
 }
 export const SessionInfo: MessageCodec<SessionInfo> = {
   typeName: 'tessera.v1.SessionInfo',
@@ -16102,9 +16121,10 @@ export const SessionInfo: MessageCodec<SessionInfo> = {
     { name: 'renewalSpreadMs', number: 30, type: 'uint32', shape: 'one' },
     { name: 'registryLogins', number: 10, type: 'object', shape: 'list', message: (): MessageCodec<never> => RegistryLogin as MessageCodec<never> },
     { name: 'logs', number: 200, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogSettings as MessageCodec<never> },
+    { name: 'floatingAddresses', number: 435, type: 'object', shape: 'list', message: (): MessageCodec<never> => AddressPlan as MessageCodec<never> },
   ],
   create(init) {
-    return { sessionId: '', heartbeatPeriodMs: 0, managerAddresses: [], rootCertificatePem: empty, renewalSpreadMs: 0, registryLogins: [], ...init };
+    return { sessionId: '', heartbeatPeriodMs: 0, managerAddresses: [], rootCertificatePem: empty, renewalSpreadMs: 0, registryLogins: [], floatingAddresses: [], ...init };
   },
   write(m, w) {
     if (m.sessionId !== '') w.uint32(10).string(m.sessionId);
@@ -16115,6 +16135,7 @@ export const SessionInfo: MessageCodec<SessionInfo> = {
     if (m.renewalSpreadMs !== 0) w.uint32(240).uint32(m.renewalSpreadMs);
     for (const v of m.registryLogins) RegistryLogin.write(v, w.uint32(82).fork()).ldelim();
     if (m.logs !== undefined) LogSettings.write(m.logs, w.uint32(1602).fork()).ldelim();
+    for (const v of m.floatingAddresses) AddressPlan.write(v, w.uint32(3482).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -16150,6 +16171,9 @@ export const SessionInfo: MessageCodec<SessionInfo> = {
           break;
         case 200:
           m.logs = LogSettings.read(r, r.uint32() + r.pos);
+          break;
+        case 435:
+          m.floatingAddresses.push(AddressPlan.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -17218,6 +17242,7 @@ export interface WorkRequest {
     | { readonly kind: 'readUsage'; readonly readUsage: WorkReadUsage }
     | { readonly kind: 'readRecentUsage'; readonly readRecentUsage: WorkReadRecentUsage }
     | { readonly kind: 'checkProxy'; readonly checkProxy: WorkCheckProxy }
+    | { readonly kind: 'probeAddress'; readonly probeAddress: WorkProbeAddress }
     | { readonly kind: 'readImage'; readonly readImage: ReadImageRequest }
     | undefined;
 }
@@ -17255,6 +17280,7 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
     { name: 'readUsage', number: 220, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadUsage as MessageCodec<never> },
     { name: 'readRecentUsage', number: 221, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkReadRecentUsage as MessageCodec<never> },
     { name: 'checkProxy', number: 190, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkCheckProxy as MessageCodec<never> },
+    { name: 'probeAddress', number: 435, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => WorkProbeAddress as MessageCodec<never> },
     { name: 'readImage', number: 290, type: 'object', shape: 'one', oneof: 'kind', message: (): MessageCodec<never> => ReadImageRequest as MessageCodec<never> },
   ],
   create(init) {
@@ -17352,6 +17378,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
         break;
       case 'checkProxy':
         WorkCheckProxy.write(m.kind.checkProxy, w.uint32(1522).fork()).ldelim();
+        break;
+      case 'probeAddress':
+        WorkProbeAddress.write(m.kind.probeAddress, w.uint32(3482).fork()).ldelim();
         break;
       case 'readImage':
         ReadImageRequest.write(m.kind.readImage, w.uint32(2322).fork()).ldelim();
@@ -17461,6 +17490,9 @@ export const WorkRequest: MessageCodec<WorkRequest> = {
           break;
         case 190:
           m.kind = { kind: 'checkProxy', checkProxy: WorkCheckProxy.read(r, r.uint32() + r.pos) };
+          break;
+        case 435:
+          m.kind = { kind: 'probeAddress', probeAddress: WorkProbeAddress.read(r, r.uint32() + r.pos) };
           break;
         case 290:
           m.kind = { kind: 'readImage', readImage: ReadImageRequest.read(r, r.uint32() + r.pos) };
@@ -20129,6 +20161,7 @@ export interface WorkUp {
     | { readonly kind: 'nodeUsage'; readonly nodeUsage: NodeUsage }
     | { readonly kind: 'recentUsage'; readonly recentUsage: RecentUsage }
     | { readonly kind: 'proxyReport'; readonly proxyReport: ProxyReport }
+    | { readonly kind: 'addressProbe'; readonly addressProbe: AddressProbe }
     | { readonly kind: 'imagePart'; readonly imagePart: ImagePart }
     | undefined;
 }
@@ -20156,6 +20189,7 @@ export const WorkUp: MessageCodec<WorkUp> = {
     { name: 'nodeUsage', number: 220, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => NodeUsage as MessageCodec<never> },
     { name: 'recentUsage', number: 221, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => RecentUsage as MessageCodec<never> },
     { name: 'proxyReport', number: 190, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => ProxyReport as MessageCodec<never> },
+    { name: 'addressProbe', number: 435, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => AddressProbe as MessageCodec<never> },
     { name: 'imagePart', number: 290, type: 'object', shape: 'one', oneof: 'body', message: (): MessageCodec<never> => ImagePart as MessageCodec<never> },
   ],
   create(init) {
@@ -20225,6 +20259,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
         break;
       case 'proxyReport':
         ProxyReport.write(m.body.proxyReport, w.uint32(1522).fork()).ldelim();
+        break;
+      case 'addressProbe':
+        AddressProbe.write(m.body.addressProbe, w.uint32(3482).fork()).ldelim();
         break;
       case 'imagePart':
         ImagePart.write(m.body.imagePart, w.uint32(2322).fork()).ldelim();
@@ -20304,6 +20341,9 @@ export const WorkUp: MessageCodec<WorkUp> = {
           break;
         case 190:
           m.body = { kind: 'proxyReport', proxyReport: ProxyReport.read(r, r.uint32() + r.pos) };
+          break;
+        case 435:
+          m.body = { kind: 'addressProbe', addressProbe: AddressProbe.read(r, r.uint32() + r.pos) };
           break;
         case 290:
           m.body = { kind: 'imagePart', imagePart: ImagePart.read(r, r.uint32() + r.pos) };
@@ -42324,6 +42364,10 @@ export const ControlService = {
   listAlertChannels: method('/tessera.v1.Control/ListAlertChannels', false, false, ListAlertChannelsRequest, ListAlertChannelsResponse),
   testAlertChannel: method('/tessera.v1.Control/TestAlertChannel', false, false, AlertChannelRequest, AlertsChanged),
   removeAlertChannel: method('/tessera.v1.Control/RemoveAlertChannel', false, false, AlertChannelRequest, AlertsChanged),
+  createAddress: method('/tessera.v1.Control/CreateAddress', false, false, CreateAddressRequest, AddressStatus),
+  listAddresses: method('/tessera.v1.Control/ListAddresses', false, false, ListAddressesRequest, ListAddressesResponse),
+  moveAddress: method('/tessera.v1.Control/MoveAddress', false, false, MoveAddressRequest, AddressStatus),
+  removeAddress: method('/tessera.v1.Control/RemoveAddress', false, false, RemoveAddressRequest, RemoveAddressResponse),
   listNodes: method('/tessera.v1.Control/ListNodes', false, false, ListNodesRequest, ListNodesResponse),
   getNode: method('/tessera.v1.Control/GetNode', false, false, GetNodeRequest, GetNodeResponse),
   updateNode: method('/tessera.v1.Control/UpdateNode', false, false, UpdateNodeRequest, UpdateNodeResponse),

@@ -63,6 +63,10 @@ export function everyMethod(
     canI: ['anyone', {}],
     listCertificates: ['viewer', {}],
     getRouteRoots: ['viewer', {}],
+    listAddresses: ['viewer', {}],
+    createAddress: ['admin', {}],
+    moveAddress: ['admin', {}],
+    removeAddress: ['admin', {}],
     listAlerts: ['viewer', { includesResolved: true }],
     listAlertRules: ['viewer', {}],
     createAlertSilence: [

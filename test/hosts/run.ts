@@ -43,7 +43,7 @@ console.log(`${report.passed} passed, ${report.failed} failed (${secondsSince(st
 process.exitCode = report.failed === 0 ? 0 : 1;
 
 async function printWarnings(hosts: readonly Machine[]): Promise<void> {
-  const script = `journalctl --output cat --unit tesserad --unit containerd --unit tessera-proxy |
+  const script = `journalctl --output cat --unit tesserad --unit containerd --unit tessera-proxy --unit tessera-addresses |
     grep -iE 'warn|error|panic|fail|alert' | cut -c-300 | tail -n 30`;
   for (const host of hosts) {
     const text = await host.run(script).catch(() => host.console().slice(-3000));

@@ -94,15 +94,18 @@ test('every npm package that is shipped has its license', (t) => {
 });
 
 test('systemd accepts the units', (t) => {
-  const units = ['tesserad.service', 'tessera-shutdown.service', 'tessera-proxy.service'].map(
-    (name) => {
-      const text = readFileSync(join(root, 'usr/lib/systemd/system', name), 'utf8');
-      // It also checks that the programs exist.
-      const runnable = text.replaceAll(/=\/usr\/(?:bin|lib)\/tessera\S*/g, '=/bin/true');
-      writeFileSync(join(folder, name), runnable);
-      return join(folder, name);
-    },
-  );
+  const units = [
+    'tesserad.service',
+    'tessera-shutdown.service',
+    'tessera-proxy.service',
+    'tessera-addresses.service',
+  ].map((name) => {
+    const text = readFileSync(join(root, 'usr/lib/systemd/system', name), 'utf8');
+    // It also checks that the programs exist.
+    const runnable = text.replaceAll(/=\/usr\/(?:bin|lib)\/tessera\S*/g, '=/bin/true');
+    writeFileSync(join(folder, name), runnable);
+    return join(folder, name);
+  });
   const { error, status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', ...units], {
     encoding: 'utf8',
   });

@@ -7,6 +7,7 @@ import { acmeOf, whyNotAcme } from '../../ingress/certificates/names.ts';
 import { servedOf } from '../../ingress/certificates/served.ts';
 import { certificateStatus, expiryWarningAtMs } from '../../ingress/certificates/status.ts';
 import type { ReadTransaction } from '../../store/types.ts';
+import { judgeAddress } from './addresses.ts';
 import { judgeVolume } from './backups.ts';
 import { judgeStack } from './deployments.ts';
 import { judgeDrain } from './log-drains.ts';
@@ -126,6 +127,10 @@ export async function judge(subject: string, facts: Facts): Promise<Judgement | 
       const { name, labels } = volume.spec ?? {};
       const verdicts = judgeSizedVolume(tx, volume, nowMs, judgeVolume(tx, volume, nowMs));
       return found(name, verdicts, labels?.[stackLabel]);
+    }
+    case 'address': {
+      const address = tx.get('floatingAddress', id);
+      return address && found(address.spec?.address, judgeAddress(tx, address));
     }
     case 'certificate': {
       const record = tx.get('certificate', id);

@@ -9,6 +9,7 @@ import {
   followUpTraces,
 } from '../../insight/diagnose/index.ts';
 import { udpExchange, withTracedRules } from '../../insight/diagnose/index.ts';
+import { addressProblems } from '../../addresses/index.ts';
 import { untilConnected } from '../../agent-requests/index.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { requestReport, requestTraces, withTraces } from './node-reports.ts';
@@ -67,7 +68,10 @@ export function diagnoseHandlers(
       const reported = new Map(
         snapshot.nodes.map(({ id, description }) => [id, description?.problems ?? []]),
       );
-      return diagnose(withTracedRules(answers, new Map(traced)), snapshot.names, reported);
+      const found = diagnose(withTracedRules(answers, new Map(traced)), snapshot.names, reported);
+      const isWhole = networkRefs.length + nodeRefs.length === 0;
+      const ofAddresses = isWhole ? store.view((tx) => addressProblems(tx.unscoped ?? tx)) : [];
+      return { ...found, problems: [...found.problems, ...ofAddresses] };
     },
   };
 }

@@ -1,6 +1,7 @@
 /** What Services, Ingresses and NetworkPolicies add to the service of a workload. */
 import { EndpointSpec, NetworkAttachmentConfig } from '#proto';
 import type { DnsName, MappedPort, NetworkPolicy, PortConfig, Route, ServiceSpec } from '#proto';
+import { addressesLabel } from '../../addresses-label.ts';
 import { namespaceNetwork } from '../../namespace.ts';
 import type { Context, Workload } from '../context.ts';
 
@@ -9,6 +10,8 @@ export interface Reach {
   readonly names: DnsName[];
   readonly portMap: MappedPort[];
   readonly published: PortConfig[];
+  /** The floating addresses that its Services ask for. */
+  readonly addresses: Set<string>;
   readonly routes: Route[];
   affinitySeconds: number;
   readonly policies: NetworkPolicy[];
@@ -25,6 +28,7 @@ export const reachOf = (workload: Workload): Reach => ({
   names: [],
   portMap: [],
   published: [],
+  addresses: new Set(),
   routes: [],
   affinitySeconds: 0,
   policies: [],
@@ -51,6 +55,9 @@ export function serviceWith(reach: Reach, namespace: string): ServiceSpec {
   );
   return {
     ...service,
+    ...(reach.addresses.size > 0 && {
+      labels: { ...service.labels, [addressesLabel]: [...reach.addresses].join() },
+    }),
     task: { ...service.task, networks },
     endpoint: EndpointSpec.create({
       ports: [...(service.endpoint?.ports ?? []), ...reach.published],

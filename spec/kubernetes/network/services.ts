@@ -1,4 +1,5 @@
 /** Services become names and ports of the workloads that they select. */
+import { formatIpAddress, parseIpAddress } from '#lib';
 import { DnsName, DnsNameKind, MappedPort, PortConfig, Protocol, PublishMode } from '#proto';
 import { indexLabels, labelsOfSlot } from '#proto';
 import { portMax } from '../../limits.ts';
@@ -117,6 +118,22 @@ function share({ portMap }: Reach, ports: readonly MappedPort[]): boolean {
 const internalAnnotation =
   /load-?balancer.*(?:internal|source-ranges|private)|allowed-?(?:ips|cidrs)/i;
 
+/** Those of MetalLB, kube-vip and Cilium. */
+const addressAnnotation =
+  /^(?:(?:metallb\.(?:io|universe\.tf)|kube-vip\.io)\/loadbalancerIPs|lbipam\.cilium\.io\/ips)$/i;
+
+function wantedAddresses({ root, annotations }: KubernetesObject): readonly string[] {
+  const keys = Object.keys(annotations).filter((key) => addressAnnotation.test(key));
+  const fields = keys.map((key) => root.get('metadata', 'annotations', key));
+  return [root.get('spec', 'loadBalancerIP'), ...fields].flatMap((field) =>
+    (field.text()?.match(/[^\s,]+/g) ?? []).flatMap((text) => {
+      const parsed = parseIpAddress(text);
+      if (parsed === undefined) field.note('ignored: it is not an IP address');
+      return parsed === undefined ? [] : formatIpAddress(parsed);
+    }),
+  );
+}
+
 /** A load balancer that is meant for few must not become a port on every node. */
 function checkPublic({ root, annotations }: KubernetesObject): void {
   const ranges = root.get('spec', 'loadBalancerSourceRanges');
@@ -129,7 +146,9 @@ function checkPublic({ root, annotations }: KubernetesObject): void {
   const field = isLimited ? ranges : limited && root.get('metadata', 'annotations', limited[0]);
   const cause = 'published ports are open to every client: remove it, or use the type ClusterIP';
   if (field !== undefined) throw field.problem(`not supported: ${cause}`);
-  const other = Object.keys(annotations).find((key) => /load-?balancer|metallb/i.test(key));
+  const other = Object.keys(annotations).find(
+    (key) => /load-?balancer|metallb/i.test(key) && !addressAnnotation.test(key),
+  );
   if (other !== undefined)
     root
       .get('metadata', 'annotations', other)
@@ -179,7 +198,11 @@ function publishAll(
 ): void {
   const spec = object.root.get('spec');
   if (type === 'LoadBalancer') checkPublic(object);
-  else for (const key of ['loadBalancerSourceRanges', 'loadBalancerClass']) spec.get(key).ignore();
+  else
+    for (const key of ['loadBalancerSourceRanges', 'loadBalancerClass', 'loadBalancerIP'])
+      spec.get(key).ignore();
+  for (const address of type === 'LoadBalancer' ? wantedAddresses(object) : [])
+    for (const { reach } of ports.flatMap(({ targets }) => targets)) reach.addresses.add(address);
   for (const port of ports) {
     const field = port.field.get('nodePort');
     const nodePort = field.isEmpty ? 0 : (field.integer(0, portMax) ?? 0);

@@ -19,7 +19,9 @@ const service: SupportTable = {
   'spec.loadBalancerClass': refused(
     'the ports would be open on all nodes: remove it to accept that',
   ),
-  'spec.loadBalancerIP': ignored('the ports are published on all addresses of the nodes'),
+  'spec.loadBalancerIP': translated(
+    'becomes a floating address; the ports are open on the nodes too',
+  ),
   'spec.loadBalancerSourceRanges': refused('published ports are open to every client'),
   'spec.ports': yes,
   'spec.ports[].appProtocol': translated('h2c and https are the protocol of routes'),

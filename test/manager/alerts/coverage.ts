@@ -66,7 +66,10 @@ const reported: Readonly<Record<string, readonly string[]>> = {
     ...found('{agent/host/problems,agent/ingress,daemon/api}/*.ts', /\bcode(?::| =) '([a-z_-]+)'/g),
     ...hostChecks(trials as unknown as HostTrials, []).map(({ name }) => name),
   ],
-  network: found('{agent/network/doctor,manager/insight/diagnose}/*.ts', /check: '([a-z-]+)'/g),
+  network: found(
+    '{agent/network/doctor,manager/addresses,manager/insight/diagnose}/*.ts',
+    /check: '([a-z-]+)'/g,
+  ),
   manager: [
     ...namesOf(ManagerStateNames),
     ...found(

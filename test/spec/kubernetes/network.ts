@@ -375,3 +375,11 @@ test('an Ingress uses the certificate that another stack of the namespace has', 
     'chain\nkey',
   );
 });
+
+test('a load balancer asks for floating addresses with its field or an annotation', (t) => {
+  const annotations = { 'metallb.io/loadBalancerIPs': '192.0.2.8, 2001:DB8::8' };
+  const spec = { type: 'LoadBalancer', loadBalancerIP: '192.0.2.7' };
+  const result = convert([workload('web'), service('web', spec, { annotations })]);
+  t.deepEqual(result.warnings, []);
+  t.is(serviceOf(result, 'web')?.labels['tessera.io/addresses'], '192.0.2.7,192.0.2.8,2001:db8::8');
+});

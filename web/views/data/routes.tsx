@@ -18,6 +18,7 @@ import { Notice } from '../../ui/status.tsx';
 import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
 import { Message, Time } from '../../ui/text.tsx';
+import { Addresses } from './addresses.tsx';
 
 const periodMs = 5_000;
 
@@ -191,6 +192,7 @@ export function View(): JSX.Element {
           </div>
         )}
       </Loaded>
+      <Addresses />
     </Page>
   );
 }
