@@ -1,5 +1,6 @@
 /** Every command of `tsctl`: its name, its one-line summary, and the file that implements it. */
 import { alertCommands } from './alert-command-tree.ts';
+import { dnsZoneCommands } from './dns-command-tree.ts';
 import { leaf } from './command.ts';
 import type { CommandNode, LeafCommand } from './command.ts';
 import type { FileKind } from './secret/file-api.ts';
@@ -502,6 +503,7 @@ export const commandSections: Readonly<Record<string, readonly CommandNode[]>> =
     { name: 'cluster', summary: 'Manage the cluster', commands: clusterCommands },
     { name: 'config', summary: 'Manage configs', commands: fileCommands('config') },
     { name: 'context', summary: 'Manage contexts', commands: contextCommands },
+    { name: 'dns-zone', summary: 'Manage the DNS records of routes', commands: dnsZoneCommands },
     { name: 'image', summary: 'Manage images on nodes', commands: imageCommands },
     { name: 'import', summary: 'Import from other orchestrators', commands: importCommands },
     { name: 'lab', summary: 'Manage test clusters on this machine', commands: labCommands },

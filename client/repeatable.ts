@@ -14,6 +14,7 @@ const removals = pathsOf(
   ...(['removeService', 'removeStack', 'removeNetwork', 'removeSecret', 'removeConfig'] as const),
   ...(['removeNode', 'removeUser', 'removeDevice', 'removeToken', 'removeLogDrain'] as const),
   ...(['removeAlertSilence', 'removeAlertChannel', 'logoutRegistry', 'removeAddress'] as const),
+  'removeDnsZone',
 );
 
 /** A second call sets the same state, or is refused because its name is taken or its version is stale. */
@@ -23,6 +24,7 @@ const writes = pathsOf(
   ...(['updateCluster', 'updateNode', 'updateVolume', 'updateUser'] as const),
   ...(['updateSecretLabels', 'updateConfigLabels', 'createNetwork', 'createVolume'] as const),
   ...(['createSecret', 'createConfig', 'createLogDrain', 'createAlertChannel'] as const),
+  ...(['createDnsZone', 'updateDnsZone'] as const),
 );
 
 const isJob = ({ mode }: ServiceSpec): boolean =>

@@ -16,6 +16,8 @@ import { isHostAnswering } from './dispatcher/host-probes-io.ts';
 import type { HistoryPeer } from './history/index.ts';
 import { CertificateLoop } from './ingress/certificates/certificate-loop.ts';
 import { systemPort } from './ingress/certificates/system-io.ts';
+import { DnsLoop } from './ingress/dns/dns-loop.ts';
+import { openZone } from './ingress/dns/open-io.ts';
 import type { MembershipClient } from './replication/join-group.ts';
 import { etcdReplication } from './replication/etcd/index.ts';
 import type { EtcdSettings } from './replication/etcd/index.ts';
@@ -36,6 +38,7 @@ type FromMachine =
   | 'disk'
   | 'diskUsage'
   | 'alertSender'
+  | 'openZone'
   | 'historyPorts'
   | 'transport'
   | 'client'
@@ -101,6 +104,7 @@ function historyPeer(channel: () => grpc.Client, signal: AbortSignal): HistoryPe
 
 const allLoops: ManagerOptions['loops'] = (dependencies) => ({
   ...orchestrationLoops(dependencies),
+  dns: () => new DnsLoop({ ...dependencies, open: openZone }),
   certificates: () => new CertificateLoop({ ...dependencies, port: systemPort }),
 });
 
@@ -130,6 +134,7 @@ export function nodeManager(options: NodeManagerOptions): Manager {
     diskUsage: () => diskUsage(join(directory, 'raft')),
     alertSender: networkSender(),
     probeHost: isHostAnswering,
+    openZone,
     certificateEndMs,
     signer: certificateSigner,
     packBackup,

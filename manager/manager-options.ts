@@ -6,6 +6,7 @@ import type { AlertSender } from './alerts/index.ts';
 import type { CertificateSigner } from './ca/index.ts';
 import type { PackBackup } from './api/index.ts';
 import type { HistoryPeer } from './history/index.ts';
+import type { OpenZone } from './ingress/dns/provider.ts';
 import type { MembershipClient } from './replication/join-group.ts';
 import type { LoopDependencies, LoopFactories } from './loops/leader-loops.ts';
 import type { DiskUsage, GatewayStatus } from './replication/manager-report.ts';
@@ -47,6 +48,8 @@ export interface ManagerOptions extends Omit<LoopDependencies, 'store'> {
   };
   /** Without it, no alerts fire. */
   readonly alertSender?: AlertSender;
+  /** Reaches the providers of DNS zones. */
+  readonly openZone?: OpenZone | undefined;
   /** When a certificate in PEM expires, ms since the epoch. Without it, no alert tells of the root's end. */
   readonly certificateEndMs?: (pem: Uint8Array) => number;
   readonly diskUsage?: () => Promise<DiskUsage>;

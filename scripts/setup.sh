@@ -46,6 +46,8 @@ nginx nginx
 h2load nghttp2-client
 pebble pebble
 knotd knot
+named bind9
+dig bind9-dnsutils
 wg wireguard-tools
 wireguard-go wireguard-go
 tcpdump tcpdump

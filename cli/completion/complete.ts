@@ -52,6 +52,10 @@ const sources: Readonly<Record<Exclude<LiveKind, 'context'>, Source>> = {
     const { channels } = await connection.call(ControlService.listAlertChannels, {}, limits);
     return channels.map(({ spec }) => ({ text: spec?.name ?? '' }));
   },
+  zone: async (connection) => {
+    const { zones } = await connection.call(ControlService.listDnsZones, {}, limits);
+    return zones.map(({ zone }) => ({ text: zone?.spec?.name ?? '' }));
+  },
   kind: async (connection) => {
     const { rules } = await connection.call(ControlService.listAlertRules, {}, limits);
     return rules.map(({ id, description }) => ({ text: id, help: description }));

@@ -23,6 +23,7 @@ export const liveKinds = [
   'alert',
   'silence',
   'channel',
+  'zone',
   'kind',
 ] as const;
 export type LiveKind = (typeof liveKinds)[number];

@@ -1,6 +1,6 @@
 /** Why a route does not answer, from what the cluster knows and what the probes have found. Pure. */
 import { formatIpAddress, parseIpAddress } from '#lib';
-import { CertificateSource, CertificateState, PortState } from '#proto';
+import { CertificateSource, CertificateState, DnsEntryState, PortState } from '#proto';
 import type { IngressNode, RouteProbe, RouteStatus } from '#proto';
 import { isInPrivateDomain } from '#spec/service/private-domains';
 
@@ -182,6 +182,34 @@ function ofDns({ host, lookup, nodes }: Evidence): readonly Finding[] {
   ];
 }
 
+/** For a name in one of the cluster's DNS zones, nobody is told to edit records by hand. */
+function ofZone(evidence: Evidence): readonly Finding[] {
+  const { status, lookup } = evidence;
+  if (status.dns === undefined) return ofDns(evidence);
+  const { name, zone, state, addresses, message, remedy } = status.dns;
+  const seen = lookup?.error === undefined ? lookup?.addresses.map(canonical) : undefined;
+  const more = `see 'tsctl dns-zone inspect --pretty ${zone}'`;
+  if (state === DnsEntryState.PENDING)
+    return [note('dns', `the records of ${name} in zone ${zone} are not written yet`, more)];
+  if (state !== DnsEntryState.PUBLISHED) {
+    const what = `zone ${zone} does not keep the records of ${name}: ${message}`;
+    if (seen?.length === 0) return [problem('dns', what, remedy)];
+    const isChosen = state === DnsEntryState.FOREIGN || state === DnsEntryState.DENIED;
+    return [(isChosen ? note : problem)('dns', what, remedy), ...ofDns(evidence)];
+  }
+  const kept = `zone ${zone} points ${name} to ${listed(addresses)}`;
+  if (seen === undefined) return [note('dns', kept, more), ...ofDns(evidence)];
+  if (seen.length > 0 && seen.every((one) => addresses.includes(one)))
+    return [note('dns', kept, more)];
+  return [
+    (seen.length === 0 ? problem : note)(
+      'dns',
+      `${kept}, but this machine gets ${listed(seen) || 'no address'}`,
+      "wait until resolvers have forgotten the old answer; if it stays, check that the domain is delegated to the zone's provider",
+    ),
+  ];
+}
+
 function ofPorts(evidence: Evidence): readonly Finding[] {
   const { attempts, nodes, status } = evidence;
   const closed = attempts.flatMap(({ address, port, state }) => {
@@ -301,6 +329,6 @@ function ofCertificate({ status: { certificate } }: Evidence): readonly Finding[
 
 /** In the order in which a request meets them. */
 export const findingsOf = (evidence: Evidence): readonly Finding[] =>
-  [ofDns, ofNodes, ofPorts, ofProxies, ofCertificate, ofRoute, ofTasks].flatMap((check) =>
+  [ofZone, ofNodes, ofPorts, ofProxies, ofCertificate, ofRoute, ofTasks].flatMap((check) =>
     check(evidence),
   );

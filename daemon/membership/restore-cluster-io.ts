@@ -95,6 +95,10 @@ function notesOf(
           `Managers of the lost cluster were removed and are refused: ${managersRemoved.join(', ')}. Run 'tsctl leave --force' there before they join again.`,
           ...settingsCommands.map((command) => `Then restore labels and taints: ${command}`),
         ]),
+    ...summary.dnsZones.map(
+      (zone) =>
+        `DNS zone ${zone} is paused. If this cluster is to serve its names, run 'tsctl dns-zone update --take-over ${zone}'.`,
+    ),
     'Both join tokens were replaced. Nodes that joined after the backup are refused until they leave and join again.',
     ...(summary.credentialsRemoved === 0
       ? []

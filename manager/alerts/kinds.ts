@@ -61,6 +61,7 @@ const kinds = {
   'backup-failed': kind(1, 'the last backup of a volume has failed'),
   'backup-overdue': kind(60, 'a volume has had no backup for two periods'),
   'certificate-not-renewed': kind(15, 'a certificate is missing or expires soon'),
+  'dns-zone-failing': kind(5, 'the records of a DNS zone are not kept up', { flaps, version: 8 }),
   'log-drain-failing': kind(5, 'nodes cannot send logs to a drain', { flaps, version: 6 }),
   'channel-failing': kind(15, 'an alert channel accepts no messages'),
 } as const;

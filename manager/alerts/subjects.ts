@@ -13,6 +13,7 @@ const types = {
   volume: 'volume',
   floatingAddress: 'address',
   certificate: 'certificate',
+  dnsZone: 'dns-zone',
   alertChannel: 'channel',
   service: 'service',
 } as const satisfies Partial<Record<TableName, string>>;
@@ -55,6 +56,7 @@ export function subjectsOfEvent(event: StoreEvent): readonly string[] {
     case 'volume':
     case 'floatingAddress':
     case 'certificate':
+    case 'dnsZone':
     case 'alertChannel':
       return [`${types[event.table]}/${event.object.id}`];
     // The settings of ACME, the root, log drains, and the cluster version.

@@ -21,6 +21,7 @@ import { userHandlers } from './access/users.ts';
 import { backupHandlers } from './cluster/backup.ts';
 import { autolockHandlers, clusterHandlers } from './cluster/cluster.ts';
 import { diagnoseHandlers } from './networks/diagnose-networks.ts';
+import { dnsZoneHandlers } from './networks/dns-zones.ts';
 import { eventHandlers } from './events.ts';
 import { execHandlers } from './services/exec.ts';
 import { explainHandlers } from './placement/explain-placement.ts';
@@ -72,6 +73,7 @@ const groups = [
   networkHandlers,
   fileHandlers,
   routeCertificateHandlers,
+  dnsZoneHandlers,
   volumeHandlers,
   volumeDataHandlers,
   volumeBackupHandlers,

@@ -142,6 +142,11 @@ export const methods: Readonly<Record<MethodName, MethodDefinition>> = {
   retryCertificate: write('certificate', 'retry', 'operator'),
   renewCertificate: write('certificate', 'renew', 'admin'),
 
+  listDnsZones: read('dns-zone', 'list', 'viewer', clusterWide),
+  createDnsZone: write('dns-zone', 'create', 'admin'),
+  updateDnsZone: write('dns-zone', 'update', 'admin'),
+  removeDnsZone: write('dns-zone', 'remove', 'admin'),
+
   listSecrets: read('secret', 'list', 'viewer'),
   getSecret: read('secret', 'inspect', 'viewer'),
   showSecret: read('secret', 'show', 'deployer', sensitive),

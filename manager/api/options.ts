@@ -16,6 +16,7 @@ import type { CertificateSigner } from '../ca/signer.ts';
 import type { Confinement } from '../confinement/index.ts';
 import type { History } from '../history/index.ts';
 import type { BlobFinder, ReportedImages } from '../images/index.ts';
+import type { OpenZone } from '../ingress/dns/provider.ts';
 import type { ReadTransaction, Store } from '../store/types.ts';
 import type { AgentRequestRouter } from '../agent-requests/index.ts';
 import type { Calculations } from '../autoscaler/index.ts';
@@ -56,6 +57,8 @@ export interface ControlOptions {
   readonly history?: History | undefined;
   /** Without it, only stored alerts are listed. */
   readonly alerts?: Pick<Alerts, 'observed' | 'sender'> | undefined;
+  /** Without it, no DNS zone can be created. */
+  readonly openZone?: OpenZone | undefined;
   /** Set, together with a store that checks its writes, for callers who are not admins. */
   readonly confinement?: Confinement;
   /** Set for callers who are not admins: what they may see of data that is not in the store. */

@@ -65,6 +65,7 @@ function shownObject(
     case 'credential':
     case 'certificate':
     case 'issuer':
+    case 'dnsZone':
     case 'alertRule':
     case 'alertSilence':
     case 'alertChannel':

@@ -48,6 +48,10 @@ interface Named {
   readonly includesOthers?: boolean;
   readonly provider?: string;
   readonly rule?: LoginRule;
+  /** Of a DNS zone. */
+  readonly isDryRun?: boolean;
+  readonly takesOver?: boolean;
+  readonly deletesRecords?: boolean;
   /** Of a silence. */
   readonly kind?: string;
   readonly objectType?: string;
@@ -123,9 +127,15 @@ function grantText({ role, stackPattern, hasHostAccess }: Grant): string {
   return `${RoleNames[role]?.toLowerCase() ?? role}${stacks}${hasHostAccess ? ' with host' : ''}`;
 }
 
+const zoneDetail = ({ isDryRun, takesOver, deletesRecords }: Named): string =>
+  [isDryRun && 'dry run', takesOver && 'taken over', deletesRecords && 'with its records']
+    .filter(Boolean)
+    .join(', ');
+
 function detailOf(named: Named, method = ''): string {
   const { start, grants, rollback, toRevision = 0 } = named;
   if (named.objectRef !== undefined) return silenceDetail(named);
+  if (method.endsWith('DnsZone')) return zoneDetail(named);
   if (start !== undefined) return execDetail(start);
   if (toRevision > 0) return `rolled back to revision ${toRevision}`;
   if (rollback === true) return 'rolled back';

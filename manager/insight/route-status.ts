@@ -11,8 +11,10 @@ import {
 } from '#proto';
 import type { Endpoint, ListRoutesRequest, Node, Route, RouteProbe, Service, Task } from '#proto';
 import { holdersOf, textOf } from '../addresses/holders.ts';
+import { stackLabel } from '#scheduler';
 import { dataPathAddress, endpointOn, withoutPort } from '../dispatcher/network-content.ts';
 import { certificateStatus } from '../ingress/certificates/status.ts';
+import { dnsEntryOf } from '../ingress/dns/zones.ts';
 import { gatewayRouteOf } from '../ingress/gateway-route.ts';
 import { holdsRequests, ingressSpecOf, isIngressNode, routedServices } from '../ingress/routes.ts';
 import { authServerOf, routeKey, routesOf, wildcardOver } from '../store/route-keys.ts';
@@ -191,6 +193,7 @@ export function listRoutes(
       ...counts.getOrInsertComputed(service?.id ?? '', () => taskCounts(tx, service)),
       route: withoutSecrets(route),
       certificate: isPlainHttp ? undefined : certificateStatus(tx, host, nowMs),
+      dns: dnsEntryOf(tx.unscoped ?? tx, host, service?.spec?.labels[stackLabel] ?? ''),
       problems: [...ofAuth, ...subjects.flatMap((one) => reported.get(one) ?? [])].slice(
         0,
         problemsMax,

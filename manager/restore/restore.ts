@@ -33,6 +33,8 @@ export interface RestoreSummary {
   readonly networks: number;
   /** Tokens, devices and invitations. Users are kept. */
   readonly credentialsRemoved: number;
+  /** Their records are left alone until the cluster takes them over. */
+  readonly dnsZones: readonly string[];
   readonly tasksKept: number;
   readonly tasksDropped: number;
   /** Host names of the restored workers, including those removed after the backup. */
@@ -224,6 +226,7 @@ export function restoredState(
     seed: { index, image: () => encodeSnapshot(next) },
     summary: {
       credentialsRemoved: backup.count('credential'),
+      dnsZones: [...backup.list('dnsZone')].map(({ spec }) => spec?.name ?? ''),
       services: next.count('service'),
       networks: next.count('network'),
       tasksKept: next.count('task') - holderCount,

@@ -62,6 +62,12 @@ export function requireUnusedFile(
         'FAILED_PRECONDITION',
         `secret ${name} is in use by the floating address ${address.address}: remove that first`,
       );
+  for (const { spec: zone } of kind === 'secret' ? (tx.unscoped ?? tx).list('dnsZone') : [])
+    if (zone?.secret.toLowerCase() === name.toLowerCase())
+      throw new ClusterError(
+        'FAILED_PRECONDITION',
+        `secret ${name} is in use by DNS zone ${zone.name}: give the zone another secret, or remove it first`,
+      );
   for (const routed of kind === 'secret' ? servicesWithRouteSecret(tx.unscoped ?? tx, name) : [])
     throw new ClusterError(
       'FAILED_PRECONDITION',

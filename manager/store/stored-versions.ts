@@ -19,6 +19,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Cluster.registryLogins': 1,
   'RegistryLogin.isShared': 4,
   'Cluster.logDrains': 5,
+  'StoreAction.dnsZone': 8,
   'LogDrain.format': 6,
   'ProviderSpec.dashboardClientId': 6,
   'ProviderSpec.dashboardClientSecret': 6,

@@ -166,6 +166,40 @@ export const LocalVolumeActionNames: Readonly<Record<number, string>> = {
 };
 
 
+export const DnsProvider = {
+  UNSPECIFIED: 0,
+  RFC2136: 1,
+  CLOUDFLARE: 2,
+  HOOK: 3,
+} as const;
+export type DnsProvider = (typeof DnsProvider)[keyof typeof DnsProvider];
+export const DnsProviderNames: Readonly<Record<number, string>> = {
+  0: 'UNSPECIFIED',
+  1: 'RFC2136',
+  2: 'CLOUDFLARE',
+  3: 'HOOK',
+};
+
+
+export const DnsEntryState = {
+  PENDING: 0,
+  PUBLISHED: 1,
+  FOREIGN: 2,
+  DENIED: 3,
+  FAILING: 4,
+  TAKEN: 5,
+} as const;
+export type DnsEntryState = (typeof DnsEntryState)[keyof typeof DnsEntryState];
+export const DnsEntryStateNames: Readonly<Record<number, string>> = {
+  0: 'PENDING',
+  1: 'PUBLISHED',
+  2: 'FOREIGN',
+  3: 'DENIED',
+  4: 'FAILING',
+  5: 'TAKEN',
+};
+
+
 export const EventGapReason = {
   EXPIRED: 0,
   MISSED: 1,
@@ -20500,6 +20534,690 @@ export const WorkDown: MessageCodec<WorkDown> = {
   },
 };
 
+export interface DnsZoneSpec {
+  readonly name: string;
+  readonly provider: DnsProvider;
+  readonly secret: string;
+  readonly server: string;
+  readonly url: string;
+  readonly ttlSeconds: number;
+  readonly targets: readonly string[];
+  readonly allowed: readonly string[];
+}
+export const DnsZoneSpec: MessageCodec<DnsZoneSpec> = {
+  typeName: 'tessera.v1.DnsZoneSpec',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'provider', number: 2, type: 'object', shape: 'one', names: DnsProviderNames },
+    { name: 'secret', number: 3, type: 'string', shape: 'one' },
+    { name: 'server', number: 4, type: 'string', shape: 'one' },
+    { name: 'url', number: 5, type: 'string', shape: 'one' },
+    { name: 'ttlSeconds', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'targets', number: 7, type: 'string', shape: 'list' },
+    { name: 'allowed', number: 8, type: 'string', shape: 'list' },
+  ],
+  create(init) {
+    return { name: '', provider: 0, secret: '', server: '', url: '', ttlSeconds: 0, targets: [], allowed: [], ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.provider !== 0) w.uint32(16).int32(m.provider);
+    if (m.secret !== '') w.uint32(26).string(m.secret);
+    if (m.server !== '') w.uint32(34).string(m.server);
+    if (m.url !== '') w.uint32(42).string(m.url);
+    if (m.ttlSeconds !== 0) w.uint32(48).uint32(m.ttlSeconds);
+    for (const v of m.targets) w.uint32(58).string(v);
+    for (const v of m.allowed) w.uint32(66).string(v);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsZoneSpec.write, m);
+  },
+  read(r, end) {
+    const m = DnsZoneSpec.create() as Mutable<DnsZoneSpec>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.provider = r.int32() as DnsProvider;
+          break;
+        case 3:
+          m.secret = r.string();
+          break;
+        case 4:
+          m.server = r.string();
+          break;
+        case 5:
+          m.url = r.string();
+          break;
+        case 6:
+          m.ttlSeconds = r.uint32();
+          break;
+        case 7:
+          m.targets.push(r.string());
+          break;
+        case 8:
+          m.allowed.push(r.string());
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsZoneSpec;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsZoneSpec.read(r, r.len);
+  },
+};
+
+export interface DnsZone {
+  readonly id: string;
+  readonly meta?: Meta | undefined;
+  readonly spec?: DnsZoneSpec | undefined;
+  readonly ownedSinceMs: number;
+  readonly restoredAtMs: number;
+  readonly isRemoving: boolean;
+  readonly generation: number;
+  readonly status?: DnsZoneStatus | undefined;
+}
+export const DnsZone: MessageCodec<DnsZone> = {
+  typeName: 'tessera.v1.DnsZone',
+  fields: [
+    { name: 'id', number: 1, type: 'string', shape: 'one' },
+    { name: 'meta', number: 2, type: 'object', shape: 'one', message: (): MessageCodec<never> => Meta as MessageCodec<never> },
+    { name: 'spec', number: 3, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsZoneSpec as MessageCodec<never> },
+    { name: 'ownedSinceMs', number: 4, type: 'uint64', shape: 'one' },
+    { name: 'restoredAtMs', number: 5, type: 'uint64', shape: 'one' },
+    { name: 'isRemoving', number: 6, type: 'bool', shape: 'one' },
+    { name: 'generation', number: 7, type: 'uint32', shape: 'one' },
+    { name: 'status', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsZoneStatus as MessageCodec<never> },
+  ],
+  create(init) {
+    return { id: '', ownedSinceMs: 0, restoredAtMs: 0, isRemoving: false, generation: 0, ...init };
+  },
+  write(m, w) {
+    if (m.id !== '') w.uint32(10).string(m.id);
+    if (m.meta !== undefined) Meta.write(m.meta, w.uint32(18).fork()).ldelim();
+    if (m.spec !== undefined) DnsZoneSpec.write(m.spec, w.uint32(26).fork()).ldelim();
+    if (m.ownedSinceMs !== 0) w.uint32(32).uint64(safe(m.ownedSinceMs, 'ownedSinceMs'));
+    if (m.restoredAtMs !== 0) w.uint32(40).uint64(safe(m.restoredAtMs, 'restoredAtMs'));
+    if (m.isRemoving !== false) w.uint32(48).bool(m.isRemoving);
+    if (m.generation !== 0) w.uint32(56).uint32(m.generation);
+    if (m.status !== undefined) DnsZoneStatus.write(m.status, w.uint32(66).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsZone.write, m);
+  },
+  read(r, end) {
+    const m = DnsZone.create() as Mutable<DnsZone>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.id = r.string();
+          break;
+        case 2:
+          m.meta = Meta.read(r, r.uint32() + r.pos);
+          break;
+        case 3:
+          m.spec = DnsZoneSpec.read(r, r.uint32() + r.pos);
+          break;
+        case 4:
+          m.ownedSinceMs = toSafe(r.uint64(), 'ownedSinceMs');
+          break;
+        case 5:
+          m.restoredAtMs = toSafe(r.uint64(), 'restoredAtMs');
+          break;
+        case 6:
+          m.isRemoving = r.bool();
+          break;
+        case 7:
+          m.generation = r.uint32();
+          break;
+        case 8:
+          m.status = DnsZoneStatus.read(r, r.uint32() + r.pos);
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsZone;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsZone.read(r, r.len);
+  },
+};
+
+export interface DnsZoneStatus {
+  readonly generation: number;
+  readonly error: string;
+  readonly targets: readonly string[];
+  readonly names: readonly DnsEntry[];
+}
+export const DnsZoneStatus: MessageCodec<DnsZoneStatus> = {
+  typeName: 'tessera.v1.DnsZoneStatus',
+  fields: [
+    { name: 'generation', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'error', number: 2, type: 'string', shape: 'one' },
+    { name: 'targets', number: 3, type: 'string', shape: 'list' },
+    { name: 'names', number: 4, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsEntry as MessageCodec<never> },
+  ],
+  create(init) {
+    return { generation: 0, error: '', targets: [], names: [], ...init };
+  },
+  write(m, w) {
+    if (m.generation !== 0) w.uint32(8).uint32(m.generation);
+    if (m.error !== '') w.uint32(18).string(m.error);
+    for (const v of m.targets) w.uint32(26).string(v);
+    for (const v of m.names) DnsEntry.write(v, w.uint32(34).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsZoneStatus.write, m);
+  },
+  read(r, end) {
+    const m = DnsZoneStatus.create() as Mutable<DnsZoneStatus>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.generation = r.uint32();
+          break;
+        case 2:
+          m.error = r.string();
+          break;
+        case 3:
+          m.targets.push(r.string());
+          break;
+        case 4:
+          m.names.push(DnsEntry.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsZoneStatus;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsZoneStatus.read(r, r.len);
+  },
+};
+
+export interface DnsEntry {
+  readonly name: string;
+  readonly state: DnsEntryState;
+  readonly addresses: readonly string[];
+  readonly message: string;
+  readonly remedy: string;
+  readonly zone: string;
+}
+export const DnsEntry: MessageCodec<DnsEntry> = {
+  typeName: 'tessera.v1.DnsEntry',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'state', number: 2, type: 'object', shape: 'one', names: DnsEntryStateNames },
+    { name: 'addresses', number: 3, type: 'string', shape: 'list' },
+    { name: 'message', number: 4, type: 'string', shape: 'one' },
+    { name: 'remedy', number: 5, type: 'string', shape: 'one' },
+    { name: 'zone', number: 6, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', state: 0, addresses: [], message: '', remedy: '', zone: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.state !== 0) w.uint32(16).int32(m.state);
+    for (const v of m.addresses) w.uint32(26).string(v);
+    if (m.message !== '') w.uint32(34).string(m.message);
+    if (m.remedy !== '') w.uint32(42).string(m.remedy);
+    if (m.zone !== '') w.uint32(50).string(m.zone);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsEntry.write, m);
+  },
+  read(r, end) {
+    const m = DnsEntry.create() as Mutable<DnsEntry>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.state = r.int32() as DnsEntryState;
+          break;
+        case 3:
+          m.addresses.push(r.string());
+          break;
+        case 4:
+          m.message = r.string();
+          break;
+        case 5:
+          m.remedy = r.string();
+          break;
+        case 6:
+          m.zone = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsEntry;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsEntry.read(r, r.len);
+  },
+};
+
+export interface DnsZoneDetails {
+  readonly zone?: DnsZone | undefined;
+  readonly isPaused: boolean;
+}
+export const DnsZoneDetails: MessageCodec<DnsZoneDetails> = {
+  typeName: 'tessera.v1.DnsZoneDetails',
+  fields: [
+    { name: 'zone', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsZone as MessageCodec<never> },
+    { name: 'isPaused', number: 2, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { isPaused: false, ...init };
+  },
+  write(m, w) {
+    if (m.zone !== undefined) DnsZone.write(m.zone, w.uint32(10).fork()).ldelim();
+    if (m.isPaused !== false) w.uint32(16).bool(m.isPaused);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsZoneDetails.write, m);
+  },
+  read(r, end) {
+    const m = DnsZoneDetails.create() as Mutable<DnsZoneDetails>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.zone = DnsZone.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.isPaused = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsZoneDetails;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsZoneDetails.read(r, r.len);
+  },
+};
+
+export interface DnsRecordChange {
+  readonly isRemoval: boolean;
+  readonly name: string;
+  readonly type: string;
+  readonly value: string;
+}
+export const DnsRecordChange: MessageCodec<DnsRecordChange> = {
+  typeName: 'tessera.v1.DnsRecordChange',
+  fields: [
+    { name: 'isRemoval', number: 1, type: 'bool', shape: 'one' },
+    { name: 'name', number: 2, type: 'string', shape: 'one' },
+    { name: 'type', number: 3, type: 'string', shape: 'one' },
+    { name: 'value', number: 4, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { isRemoval: false, name: '', type: '', value: '', ...init };
+  },
+  write(m, w) {
+    if (m.isRemoval !== false) w.uint32(8).bool(m.isRemoval);
+    if (m.name !== '') w.uint32(18).string(m.name);
+    if (m.type !== '') w.uint32(26).string(m.type);
+    if (m.value !== '') w.uint32(34).string(m.value);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsRecordChange.write, m);
+  },
+  read(r, end) {
+    const m = DnsRecordChange.create() as Mutable<DnsRecordChange>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.isRemoval = r.bool();
+          break;
+        case 2:
+          m.name = r.string();
+          break;
+        case 3:
+          m.type = r.string();
+          break;
+        case 4:
+          m.value = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsRecordChange;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsRecordChange.read(r, r.len);
+  },
+};
+
+export interface CreateDnsZoneRequest {
+  readonly spec?: DnsZoneSpec | undefined;
+  readonly isDryRun: boolean;
+}
+export const CreateDnsZoneRequest: MessageCodec<CreateDnsZoneRequest> = {
+  typeName: 'tessera.v1.CreateDnsZoneRequest',
+  fields: [
+    { name: 'spec', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsZoneSpec as MessageCodec<never> },
+    { name: 'isDryRun', number: 2, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { isDryRun: false, ...init };
+  },
+  write(m, w) {
+    if (m.spec !== undefined) DnsZoneSpec.write(m.spec, w.uint32(10).fork()).ldelim();
+    if (m.isDryRun !== false) w.uint32(16).bool(m.isDryRun);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(CreateDnsZoneRequest.write, m);
+  },
+  read(r, end) {
+    const m = CreateDnsZoneRequest.create() as Mutable<CreateDnsZoneRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.spec = DnsZoneSpec.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.isDryRun = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as CreateDnsZoneRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return CreateDnsZoneRequest.read(r, r.len);
+  },
+};
+
+export interface UpdateDnsZoneRequest {
+  readonly spec?: DnsZoneSpec | undefined;
+  readonly isDryRun: boolean;
+  readonly generation: number;
+  readonly takesOver: boolean;
+}
+export const UpdateDnsZoneRequest: MessageCodec<UpdateDnsZoneRequest> = {
+  typeName: 'tessera.v1.UpdateDnsZoneRequest',
+  fields: [
+    { name: 'spec', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsZoneSpec as MessageCodec<never> },
+    { name: 'isDryRun', number: 2, type: 'bool', shape: 'one' },
+    { name: 'generation', number: 3, type: 'uint32', shape: 'one' },
+    { name: 'takesOver', number: 4, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { isDryRun: false, generation: 0, takesOver: false, ...init };
+  },
+  write(m, w) {
+    if (m.spec !== undefined) DnsZoneSpec.write(m.spec, w.uint32(10).fork()).ldelim();
+    if (m.isDryRun !== false) w.uint32(16).bool(m.isDryRun);
+    if (m.generation !== 0) w.uint32(24).uint32(m.generation);
+    if (m.takesOver !== false) w.uint32(32).bool(m.takesOver);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UpdateDnsZoneRequest.write, m);
+  },
+  read(r, end) {
+    const m = UpdateDnsZoneRequest.create() as Mutable<UpdateDnsZoneRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.spec = DnsZoneSpec.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.isDryRun = r.bool();
+          break;
+        case 3:
+          m.generation = r.uint32();
+          break;
+        case 4:
+          m.takesOver = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UpdateDnsZoneRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UpdateDnsZoneRequest.read(r, r.len);
+  },
+};
+
+export interface RemoveDnsZoneRequest {
+  readonly name: string;
+  readonly isDryRun: boolean;
+  readonly deletesRecords: boolean;
+}
+export const RemoveDnsZoneRequest: MessageCodec<RemoveDnsZoneRequest> = {
+  typeName: 'tessera.v1.RemoveDnsZoneRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+    { name: 'isDryRun', number: 2, type: 'bool', shape: 'one' },
+    { name: 'deletesRecords', number: 3, type: 'bool', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', isDryRun: false, deletesRecords: false, ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    if (m.isDryRun !== false) w.uint32(16).bool(m.isDryRun);
+    if (m.deletesRecords !== false) w.uint32(24).bool(m.deletesRecords);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(RemoveDnsZoneRequest.write, m);
+  },
+  read(r, end) {
+    const m = RemoveDnsZoneRequest.create() as Mutable<RemoveDnsZoneRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        case 2:
+          m.isDryRun = r.bool();
+          break;
+        case 3:
+          m.deletesRecords = r.bool();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as RemoveDnsZoneRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return RemoveDnsZoneRequest.read(r, r.len);
+  },
+};
+
+export interface DnsZoneChanged {
+  readonly zone?: DnsZone | undefined;
+  readonly changes: readonly DnsRecordChange[];
+  readonly changeCount: number;
+}
+export const DnsZoneChanged: MessageCodec<DnsZoneChanged> = {
+  typeName: 'tessera.v1.DnsZoneChanged',
+  fields: [
+    { name: 'zone', number: 1, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsZone as MessageCodec<never> },
+    { name: 'changes', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsRecordChange as MessageCodec<never> },
+    { name: 'changeCount', number: 3, type: 'uint32', shape: 'one' },
+  ],
+  create(init) {
+    return { changes: [], changeCount: 0, ...init };
+  },
+  write(m, w) {
+    if (m.zone !== undefined) DnsZone.write(m.zone, w.uint32(10).fork()).ldelim();
+    for (const v of m.changes) DnsRecordChange.write(v, w.uint32(18).fork()).ldelim();
+    if (m.changeCount !== 0) w.uint32(24).uint32(m.changeCount);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(DnsZoneChanged.write, m);
+  },
+  read(r, end) {
+    const m = DnsZoneChanged.create() as Mutable<DnsZoneChanged>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.zone = DnsZone.read(r, r.uint32() + r.pos);
+          break;
+        case 2:
+          m.changes.push(DnsRecordChange.read(r, r.uint32() + r.pos));
+          break;
+        case 3:
+          m.changeCount = r.uint32();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as DnsZoneChanged;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return DnsZoneChanged.read(r, r.len);
+  },
+};
+
+export interface ListDnsZonesRequest {
+  readonly name: string;
+}
+export const ListDnsZonesRequest: MessageCodec<ListDnsZonesRequest> = {
+  typeName: 'tessera.v1.ListDnsZonesRequest',
+  fields: [
+    { name: 'name', number: 1, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { name: '', ...init };
+  },
+  write(m, w) {
+    if (m.name !== '') w.uint32(10).string(m.name);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListDnsZonesRequest.write, m);
+  },
+  read(r, end) {
+    const m = ListDnsZonesRequest.create() as Mutable<ListDnsZonesRequest>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.name = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListDnsZonesRequest;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListDnsZonesRequest.read(r, r.len);
+  },
+};
+
+export interface ListDnsZonesResponse {
+  readonly zones: readonly DnsZoneDetails[];
+}
+export const ListDnsZonesResponse: MessageCodec<ListDnsZonesResponse> = {
+  typeName: 'tessera.v1.ListDnsZonesResponse',
+  fields: [
+    { name: 'zones', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => DnsZoneDetails as MessageCodec<never> },
+  ],
+  create(init) {
+    return { zones: [], ...init };
+  },
+  write(m, w) {
+    for (const v of m.zones) DnsZoneDetails.write(v, w.uint32(10).fork()).ldelim();
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ListDnsZonesResponse.write, m);
+  },
+  read(r, end) {
+    const m = ListDnsZonesResponse.create() as Mutable<ListDnsZonesResponse>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.zones.push(DnsZoneDetails.read(r, r.uint32() + r.pos));
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ListDnsZonesResponse;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ListDnsZonesResponse.read(r, r.len);
+  },
+};
+
 export interface RecordedEvent {
   readonly version: number;
   readonly atMs: number;
@@ -37043,6 +37761,7 @@ export interface RouteStatus {
   readonly certificate?: CertificateStatus | undefined;
   readonly problems: readonly RouteProblem[];
   readonly holdsRequests: boolean;
+  readonly dns?: DnsEntry | undefined;
 }
 export const RouteStatus: MessageCodec<RouteStatus> = {
   typeName: 'tessera.v1.RouteStatus',
@@ -37055,6 +37774,7 @@ export const RouteStatus: MessageCodec<RouteStatus> = {
     { name: 'certificate', number: 6, type: 'object', shape: 'one', message: (): MessageCodec<never> => CertificateStatus as MessageCodec<never> },
     { name: 'problems', number: 7, type: 'object', shape: 'list', message: (): MessageCodec<never> => RouteProblem as MessageCodec<never> },
     { name: 'holdsRequests', number: 240, type: 'bool', shape: 'one' },
+    { name: 'dns', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => DnsEntry as MessageCodec<never> },
   ],
   create(init) {
     return { serviceId: '', serviceName: '', readyTasks: 0, desiredTasks: 0, problems: [], holdsRequests: false, ...init };
@@ -37068,6 +37788,7 @@ export const RouteStatus: MessageCodec<RouteStatus> = {
     if (m.certificate !== undefined) CertificateStatus.write(m.certificate, w.uint32(50).fork()).ldelim();
     for (const v of m.problems) RouteProblem.write(v, w.uint32(58).fork()).ldelim();
     if (m.holdsRequests !== false) w.uint32(1920).bool(m.holdsRequests);
+    if (m.dns !== undefined) DnsEntry.write(m.dns, w.uint32(66).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -37103,6 +37824,9 @@ export const RouteStatus: MessageCodec<RouteStatus> = {
           break;
         case 240:
           m.holdsRequests = r.bool();
+          break;
+        case 8:
+          m.dns = DnsEntry.read(r, r.uint32() + r.pos);
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -41011,6 +41735,7 @@ export interface StoreAction {
     | { readonly kind: 'credential'; readonly credential: Credential }
     | { readonly kind: 'certificate'; readonly certificate: Certificate }
     | { readonly kind: 'issuer'; readonly issuer: Issuer }
+    | { readonly kind: 'dnsZone'; readonly dnsZone: DnsZone }
     | { readonly kind: 'alert'; readonly alert: Alert }
     | { readonly kind: 'alertRule'; readonly alertRule: AlertRule }
     | { readonly kind: 'alertSilence'; readonly alertSilence: AlertSilence }
@@ -41040,6 +41765,7 @@ export const StoreAction: MessageCodec<StoreAction> = {
     { name: 'credential', number: 103, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Credential as MessageCodec<never> },
     { name: 'certificate', number: 130, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Certificate as MessageCodec<never> },
     { name: 'issuer', number: 131, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Issuer as MessageCodec<never> },
+    { name: 'dnsZone', number: 135, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => DnsZone as MessageCodec<never> },
     { name: 'alert', number: 250, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Alert as MessageCodec<never> },
     { name: 'alertRule', number: 251, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertRule as MessageCodec<never> },
     { name: 'alertSilence', number: 252, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertSilence as MessageCodec<never> },
@@ -41113,6 +41839,9 @@ export const StoreAction: MessageCodec<StoreAction> = {
         break;
       case 'issuer':
         Issuer.write(m.target.issuer, w.uint32(1050).fork()).ldelim();
+        break;
+      case 'dnsZone':
+        DnsZone.write(m.target.dnsZone, w.uint32(1082).fork()).ldelim();
         break;
       case 'alert':
         Alert.write(m.target.alert, w.uint32(2002).fork()).ldelim();
@@ -41198,6 +41927,9 @@ export const StoreAction: MessageCodec<StoreAction> = {
           break;
         case 131:
           m.target = { kind: 'issuer', issuer: Issuer.read(r, r.uint32() + r.pos) };
+          break;
+        case 135:
+          m.target = { kind: 'dnsZone', dnsZone: DnsZone.read(r, r.uint32() + r.pos) };
           break;
         case 250:
           m.target = { kind: 'alert', alert: Alert.read(r, r.uint32() + r.pos) };
@@ -41291,6 +42023,7 @@ export interface SnapshotRecord {
     | { readonly kind: 'credential'; readonly credential: Credential }
     | { readonly kind: 'certificate'; readonly certificate: Certificate }
     | { readonly kind: 'issuer'; readonly issuer: Issuer }
+    | { readonly kind: 'dnsZone'; readonly dnsZone: DnsZone }
     | { readonly kind: 'alert'; readonly alert: Alert }
     | { readonly kind: 'alertRule'; readonly alertRule: AlertRule }
     | { readonly kind: 'alertSilence'; readonly alertSilence: AlertSilence }
@@ -41320,6 +42053,7 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
     { name: 'credential', number: 103, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Credential as MessageCodec<never> },
     { name: 'certificate', number: 130, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Certificate as MessageCodec<never> },
     { name: 'issuer', number: 131, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Issuer as MessageCodec<never> },
+    { name: 'dnsZone', number: 135, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => DnsZone as MessageCodec<never> },
     { name: 'alert', number: 250, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => Alert as MessageCodec<never> },
     { name: 'alertRule', number: 251, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertRule as MessageCodec<never> },
     { name: 'alertSilence', number: 252, type: 'object', shape: 'one', oneof: 'target', message: (): MessageCodec<never> => AlertSilence as MessageCodec<never> },
@@ -41389,6 +42123,9 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
         break;
       case 'issuer':
         Issuer.write(m.target.issuer, w.uint32(1050).fork()).ldelim();
+        break;
+      case 'dnsZone':
+        DnsZone.write(m.target.dnsZone, w.uint32(1082).fork()).ldelim();
         break;
       case 'alert':
         Alert.write(m.target.alert, w.uint32(2002).fork()).ldelim();
@@ -41474,6 +42211,9 @@ export const SnapshotRecord: MessageCodec<SnapshotRecord> = {
           break;
         case 131:
           m.target = { kind: 'issuer', issuer: Issuer.read(r, r.uint32() + r.pos) };
+          break;
+        case 135:
+          m.target = { kind: 'dnsZone', dnsZone: DnsZone.read(r, r.uint32() + r.pos) };
           break;
         case 250:
           m.target = { kind: 'alert', alert: Alert.read(r, r.uint32() + r.pos) };
@@ -42368,6 +43108,10 @@ export const ControlService = {
   listAddresses: method('/tessera.v1.Control/ListAddresses', false, false, ListAddressesRequest, ListAddressesResponse),
   moveAddress: method('/tessera.v1.Control/MoveAddress', false, false, MoveAddressRequest, AddressStatus),
   removeAddress: method('/tessera.v1.Control/RemoveAddress', false, false, RemoveAddressRequest, RemoveAddressResponse),
+  listDnsZones: method('/tessera.v1.Control/ListDnsZones', false, false, ListDnsZonesRequest, ListDnsZonesResponse),
+  createDnsZone: method('/tessera.v1.Control/CreateDnsZone', false, false, CreateDnsZoneRequest, DnsZoneChanged),
+  updateDnsZone: method('/tessera.v1.Control/UpdateDnsZone', false, false, UpdateDnsZoneRequest, DnsZoneChanged),
+  removeDnsZone: method('/tessera.v1.Control/RemoveDnsZone', false, false, RemoveDnsZoneRequest, DnsZoneChanged),
   listNodes: method('/tessera.v1.Control/ListNodes', false, false, ListNodesRequest, ListNodesResponse),
   getNode: method('/tessera.v1.Control/GetNode', false, false, GetNodeRequest, GetNodeResponse),
   updateNode: method('/tessera.v1.Control/UpdateNode', false, false, UpdateNodeRequest, UpdateNodeResponse),

@@ -187,6 +187,7 @@ export class CertificateWorld {
       bind: async () => ({}),
       addressesOf: async (host) => (this.isInDns(host) ? ['192.0.2.1'] : []),
       changeDns: async () => undefined,
+      openZone: () => Promise.reject(new Error('no provider')),
       send: async (request) => {
         await this.clock.wait(10);
         const answer = this.#answer(request);

@@ -118,6 +118,7 @@ export class ClusterChecker {
       alert: new Map(),
       alertRule: new Map(),
       alertSilence: new Map(),
+      dnsZone: new Map(),
       alertChannel: new Map(),
       auditRecord: new Map(),
       auditRefusal: new Map(),

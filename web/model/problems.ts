@@ -127,6 +127,8 @@ export function pathOfObject({ type, id, name }: Problem['object']): string {
       return paths.volume(name);
     case 'certificate':
       return paths.list('routes', name);
+    case 'dns-zone':
+      return paths.list('routes');
     case 'channel':
       return paths.list('alerts');
     default:

@@ -10,6 +10,7 @@ import type { ReadTransaction } from '../../store/types.ts';
 import { judgeAddress } from './addresses.ts';
 import { judgeVolume } from './backups.ts';
 import { judgeStack } from './deployments.ts';
+import { judgeDnsZone } from './dns-zones.ts';
 import { judgeDrain } from './log-drains.ts';
 import type { DrainReports } from './log-drains.ts';
 import { judgeManagers, rootExpiring } from './managers.ts';
@@ -135,6 +136,10 @@ export async function judge(subject: string, facts: Facts): Promise<Judgement | 
     case 'certificate': {
       const record = tx.get('certificate', id);
       return record && found(id, judgeCertificate(tx, record, nowMs), record.stack);
+    }
+    case 'dns-zone': {
+      const zone = tx.get('dnsZone', id);
+      return zone && found(zone.spec?.name, judgeDnsZone(tx, zone));
     }
     case 'channel': {
       const channel = tx.get('alertChannel', id);

@@ -62,7 +62,7 @@ function changesOf(port: CertificatePort, tx: ReadTransaction, nowMs: Ms): reado
 
 function isRelevant(event: StoreEvent): boolean {
   if (event.table !== 'service')
-    return ['certificate', 'issuer', 'cluster', 'secret'].includes(event.table);
+    return ['certificate', 'issuer', 'cluster', 'secret', 'dnsZone'].includes(event.table);
   return [event.object, event.old].some((one) => (one?.spec?.routes.length ?? 0) > 0);
 }
 

@@ -1,9 +1,10 @@
 /** Which names need a certificate, and from whom. */
-import type { AcmeSpec } from '#proto';
+import type { AcmeSpec, DnsZone } from '#proto';
 import { stackLabel } from '#scheduler';
 import { isInPrivateDomain } from '#spec/service/private-domains';
 import { routesOf } from '../../store/route-keys.ts';
 import type { ReadTransaction } from '../../store/types.ts';
+import { zoneOf } from '../dns/zones.ts';
 import { gatewayRouteOf } from '../gateway-route.ts';
 import { ingressSpecOf, routedServices } from '../routes.ts';
 
@@ -21,8 +22,20 @@ export interface WantedName {
 
 export const isWildcard = (host: string): boolean => host.startsWith('*.');
 
-export const usesDns = (host: string, acme: AcmeSpec): boolean =>
-  acme.prefersDns || isWildcard(host);
+/** With the zones in which the cluster can answer DNS-01. */
+export interface Acme extends AcmeSpec {
+  readonly zones?: readonly DnsZone[];
+}
+
+/** Whether the ACME settings have their own way to write records. */
+export const hasOwnDns = ({ dnsServer, dnsHook }: AcmeSpec): boolean =>
+  dnsServer !== '' || dnsHook !== '';
+
+const hasDns = (host: string, acme: Acme): boolean =>
+  hasOwnDns(acme) || zoneOf(acme.zones ?? [], host) !== undefined;
+
+export const usesDns = (host: string, acme: Acme): boolean =>
+  isWildcard(host) || (acme.prefersDns && hasDns(host, acme));
 
 /** The hosts of all HTTPS routes. If one route of a host names a secret, it applies to all. */
 export function wantedNames(tx: ReadTransaction): ReadonlyMap<string, WantedName> {
@@ -37,7 +50,7 @@ export function wantedNames(tx: ReadTransaction): ReadonlyMap<string, WantedName
 }
 
 /** The ACME settings with their defaults; undefined if there is no account. */
-export function acmeOf(tx: ReadTransaction): AcmeSpec | undefined {
+export function acmeOf(tx: ReadTransaction): Acme | undefined {
   const acme = ingressSpecOf(tx)?.acme;
   if (acme === undefined || acme.email === '') return undefined;
   return {
@@ -45,16 +58,17 @@ export function acmeOf(tx: ReadTransaction): AcmeSpec | undefined {
     directoryUrl: acme.directoryUrl || letsEncryptUrl,
     dnsWaitMs: acme.dnsWaitMs || 60_000,
     orderCountMax: acme.orderCountMax || 300,
+    zones: [...tx.list('dnsZone')],
   };
 }
 
 /** Why the name cannot be ordered by ACME; undefined if it can. */
-export function whyNotAcme(host: string, acme: AcmeSpec | undefined): string | undefined {
+export function whyNotAcme(host: string, acme: Acme | undefined): string | undefined {
   if (isInPrivateDomain(host) || !host.replace('*.', '').includes('.'))
     return 'the name is private';
   if (acme === undefined)
     return "the cluster has no ACME account: run 'tsctl cluster update --acme-email ADDRESS'";
-  if (isWildcard(host) && acme.dnsServer === '' && acme.dnsHook === '')
-    return "a wildcard needs DNS-01: set --acme-dns-server or --acme-dns-hook with 'tsctl cluster update'";
+  if (isWildcard(host) && !hasDns(host, acme))
+    return "a wildcard needs DNS-01: create a zone for it (see 'tsctl dns-zone create --help'), or set --acme-dns-server or --acme-dns-hook with 'tsctl cluster update'";
   return undefined;
 }

@@ -3,6 +3,7 @@ import type { Ms } from '#lib';
 import type { HttpAnswer, HttpRequest } from '#lib/http-request-io';
 import type { AcmeCredentials, AcmeOrder, AcmeSpec, IssuedCertificate, Issuer } from '#proto';
 import type { LoopDependencies } from '../../loops/leader-loops.ts';
+import type { OpenZone } from '../dns/provider.ts';
 
 export interface JwsHeader {
   readonly url: string;
@@ -37,6 +38,7 @@ export interface CertificatePort {
   addressesOf(host: string): Promise<readonly string[]>;
   /** The error never contains credentials. */
   changeDns(change: DnsChange, signal: AbortSignal): Promise<void>;
+  readonly openZone: OpenZone;
 }
 
 export interface CertificateOptions extends LoopDependencies {

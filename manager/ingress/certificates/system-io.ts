@@ -2,6 +2,7 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { sendHttp } from '#lib/http-request-io';
 import { algorithm, certificateBlocks, x509 } from '../../ca/x509-io.ts';
+import { openZone } from '../dns/open-io.ts';
 import { addressesOf, changeDns } from './acme/dns-io.ts';
 import { issueFromRoot, makeKey, makeRoot } from './keys-io.ts';
 import { readCertificate } from './pem-io.ts';
@@ -17,6 +18,7 @@ export const systemPort: CertificatePort = {
   send: sendHttp,
   addressesOf,
   changeDns,
+  openZone,
 
   async makeAccountKey() {
     const { calculateJwkThumbprint } = await import('jose');

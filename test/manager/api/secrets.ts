@@ -15,9 +15,11 @@ import {
   TaskState,
   TaskStatus,
 } from '#proto';
+import { DnsProvider, DnsZoneSpec } from '#proto';
 import type { Logger } from '#lib';
 import { prometheusMetrics } from '#lib/metrics-io';
 import { aCall, aReadyNode, makeTestControl, withContainer } from '../../_support/control.ts';
+import { addSecret } from '../../_support/dns-world.ts';
 import { FakeWorker } from '../../_support/fake-worker.ts';
 import { aTask } from '../../_support/objects.ts';
 
@@ -32,6 +34,13 @@ const stack = StackSpec.create({
     StackSecret.create({ spec: SecretSpec.create({ name: 'shop_db' }), data: Buffer.from(secret) }),
   ],
 });
+
+const zone = DnsZoneSpec.create({
+  name: 'example.com',
+  provider: DnsProvider.CLOUDFLARE,
+  secret: 'dns',
+});
+const emptyZone = { batchMax: 1, read: async () => [], write: async () => undefined };
 
 type Asked = Readonly<Record<string, unknown>>;
 /** A request for each method, in this order; undefined for methods that return secrets on purpose. */
@@ -78,6 +87,10 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   createAlertChannel: {
     spec: AlertChannelSpec.create({ name: 'ops', address: `http://127.0.0.1:1/${secret}` }),
   },
+  createDnsZone: { spec: zone },
+  updateDnsZone: { spec: zone, isDryRun: true },
+  listDnsZones: {},
+  removeDnsZone: { name: zone.name },
   listAlertChannels: {},
   testAlertChannel: { name: 'ops' },
   listAlerts: { includesResolved: true },
@@ -217,14 +230,15 @@ test('no response, log line or metric contains registry credentials', async (t) 
     void lines.push(`${message} ${JSON.stringify(fields)}`);
   const log: Logger = { debug: note, info: note, warn: note, error: note, child: () => log };
   const metrics = prometheusMetrics();
-  const own = await makeTestControl({ log, metrics });
+  const own = await makeTestControl({ log, metrics, openZone: async () => emptyZone });
   await own.store.update((tx) => {
     tx.create('node', aReadyNode('n1', 'host1'));
     const [cluster] = tx.list('cluster');
     const login = RegistryLogin.create({ registry: 'other.example', auth });
     if (cluster !== undefined)
-      tx.update('cluster', { ...cluster, storeVersion: 5, registryLogins: [login] });
+      tx.update('cluster', { ...cluster, storeVersion: 8, registryLogins: [login] });
   });
+  await own.store.update((tx) => addSecret(tx, 'dns', secret));
   new FakeWorker(own.work, 'n1', (stream) => stream.done());
   for (const name of Object.keys(requests) as (keyof typeof requests)[]) {
     if (requests[name] === undefined) continue;

@@ -1,4 +1,4 @@
-/** The certificate loop with real keys, against Pebble and Knot on loopback. */
+/** The certificate loop with real keys, against Pebble, Knot and BIND on loopback. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { Resolver } from 'node:dns/promises';
@@ -11,7 +11,7 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
-import { AcmeCredentials, CertificateSource } from '#proto';
+import { AcmeCredentials, CertificateSource, DnsProvider, DnsZoneSpec } from '#proto';
 import type { AcmeSpec } from '#proto';
 import { CertificateLoop } from '#manager/ingress/certificates/certificate-loop';
 import type { CertificatePort } from '#manager/ingress/certificates/port';
@@ -19,7 +19,12 @@ import { retryCertificate } from '#manager/ingress/certificates/retry';
 import { acmeThumbprint } from '#manager/ingress/certificates/served';
 import { certificateStatus } from '#manager/ingress/certificates/status';
 import { systemPort } from '#manager/ingress/certificates/system-io';
+import { DnsLoop } from '#manager/ingress/dns/dns-loop';
+import { newZone } from '#manager/ingress/dns/write-zone';
+import { storeVersion } from '#manager/store/stored-versions';
+import { startBind } from '../../_support/bind.ts';
 import { addIngressNode, addRoutes, setAcme } from '../../_support/certificate-world.ts';
+import { addSecret } from '../../_support/dns-world.ts';
 import { freePort } from '../../_support/free-port.ts';
 import { aCluster } from '../../_support/objects.ts';
 import { startPebble, startServer } from '../../_support/pebble.ts';
@@ -58,7 +63,7 @@ async function setUp(t: ExecutionContext, options: Partial<PebbleOptions> = {}) 
     rmSync(folder, { recursive: true });
   });
   await store.update((tx) => {
-    tx.create('cluster', aCluster());
+    tx.create('cluster', { ...aCluster(), storeVersion });
     addIngressNode(tx, '127.0.0.1');
   });
   const status = (host: string) => store.view((tx) => certificateStatus(tx, host, clock.now()));
@@ -241,4 +246,28 @@ test.serial('long: DNS-01 by RFC 2136, for a wildcard and its domain at once', a
   t.is(await world.verified('shop.example.com'), ok);
   t.deepEqual(await resolver.resolveTxt('_acme-challenge.shop.example.com').catch(() => []), []);
   t.not(world.status('example.org').lastError, '');
+});
+
+test.serial('long: a wildcard under a DNS zone needs no settings for DNS-01', async (t) => {
+  const bind = await startBind([]);
+  t.teardown(() => bind.stop());
+  const world = await setUp(t, { dnsServer: bind.server });
+  await world.configure();
+  await world.route(wildcard);
+  await world.elect();
+  await poll('the cluster signs', () => world.status(wildcard).message.includes('needs DNS-01'));
+  const parts = { random: seededRandom(1), log: silentLogger, metrics: silentMetrics };
+  const { store, port } = world;
+  const records = new DnsLoop({ ...parts, store, clock: systemClock(), open: port.openZone });
+  records.start();
+  t.teardown(() => records.stop());
+  await world.store.update((tx) => {
+    addSecret(tx, 'tsig', bind.key);
+    const access = { provider: DnsProvider.RFC2136, server: bind.server, secret: 'tsig' };
+    const spec = DnsZoneSpec.create({ name: 'example.com', targets: ['192.0.2.1'], ...access });
+    tx.create('dnsZone', newZone(tx, spec, 1, seededRandom(1)));
+  });
+  t.is(await world.verified(wildcard), ok);
+  t.deepEqual(await bind.dig('any.example.com'), ['192.0.2.1']);
+  t.deepEqual(await bind.dig('_acme-challenge.example.com', 'TXT'), []);
 });

@@ -19,6 +19,7 @@ import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
 import { Message, Time } from '../../ui/text.tsx';
 import { Addresses } from './addresses.tsx';
+import { DnsStatus, DnsZones } from './dns-zones.tsx';
 
 const periodMs = 5_000;
 
@@ -111,6 +112,13 @@ const columns: readonly Column<RouteStatus>[] = [
   )),
 ];
 
+const withDns = columns.toSpliced(3, 0, {
+  title: 'DNS',
+  isWideOnly: true,
+  sort: ({ dns }) => dns?.state ?? -1,
+  cell: ({ dns }) => <DnsStatus entry={dns} />,
+});
+
 function Ingress({ nodes }: { readonly nodes: readonly IngressNode[] }): JSX.Element | null {
   const ingress = nodes.filter(({ isIngress }) => isIngress);
   const troubles = ingress.flatMap((node) =>
@@ -180,7 +188,7 @@ export function View(): JSX.Element {
             )}
             <Table
               label="Routes"
-              columns={columns}
+              columns={routes.some(({ dns }) => dns) ? withDns : columns}
               rows={routes}
               keyOf={urlOf}
               textOf={(one) =>
@@ -189,6 +197,7 @@ export function View(): JSX.Element {
               empty={empty}
             />
             <Remarks routes={routes} />
+            {can('dns-zone', 'list', '').isAllowed && <DnsZones />}
           </div>
         )}
       </Loaded>

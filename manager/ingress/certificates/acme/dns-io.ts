@@ -1,13 +1,11 @@
 /** Looks up names, and sets the records of DNS-01 on a server or through the admin's hook. */
 import { spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
-import { connect } from 'node:net';
-import { messageOf } from '#lib';
+import { exchange } from '../../dns/exchange-io.ts';
 import type { DnsChange } from '../port.ts';
-import { parseDnsServer, updateTxtRecord } from './dns-update.ts';
+import { updateTxtRecord } from './dns-update.ts';
 import { parseEnvironment } from './settings.ts';
 
-const exchangeDeadlineMs = 10_000;
 const hookDeadlineMs = 120_000;
 
 /** Asks DNS, as an authority does: /etc/hosts does not count. */
@@ -19,34 +17,6 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
   };
   const lookups = [resolver.resolve4(host), resolver.resolve6(host)];
   return (await Promise.all(lookups.map((one) => one.catch(orNone)))).flat();
-}
-
-async function exchange(
-  server: string,
-  message: Uint8Array,
-  signal: AbortSignal,
-): Promise<Uint8Array> {
-  const deadline = AbortSignal.timeout(exchangeDeadlineMs);
-  try {
-    const address = parseDnsServer(server);
-    if (address === undefined) throw new Error('invalid address');
-    const socket = connect({ ...address, signal: AbortSignal.any([signal, deadline]) });
-    socket.write(
-      Buffer.concat([Uint8Array.of(message.length >> 8, message.length & 255), message]),
-    );
-    let answer = Buffer.alloc(0);
-    for await (const part of socket) {
-      answer = Buffer.concat([answer, part as Buffer]);
-      if (answer.length >= 2 && answer.length >= 2 + answer.readUInt16BE())
-        return answer.subarray(2);
-    }
-    throw new Error('it has closed the connection');
-  } catch (cause) {
-    const reason = deadline.aborted
-      ? `no answer within ${exchangeDeadlineMs / 1000} s`
-      : messageOf(cause);
-    throw new Error(`cannot reach DNS server ${server}: ${reason}`, { cause });
-  }
 }
 
 /** Its output is discarded, since it may contain credentials in any encoding. */

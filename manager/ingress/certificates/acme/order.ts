@@ -8,7 +8,9 @@ import type { Ms } from '#lib';
 import { AcmeCredentials, AcmeOrder, PlacedOrder } from '#proto';
 import type { AcmeSpec, Certificate, Issuer } from '#proto';
 import type { Store, WriteTransaction } from '../../../store/types.ts';
-import { acmeOf, credentialsId, usesDns } from '../names.ts';
+import { challengeProblem, changeChallenge } from './zone-challenges.ts';
+import { zoneOf } from '../../dns/zones.ts';
+import { acmeOf, credentialsId, hasOwnDns, usesDns } from '../names.ts';
 import { attemptAtMs, hourMs, isOrdered, lifeOf, recentOrders } from '../plan.ts';
 import type { CertificateOptions, DnsChange } from '../port.ts';
 import { AcmeError, base64Url } from './client.ts';
@@ -87,8 +89,33 @@ async function poll<T>(
   }
 }
 
+/** Through the name's zone. The server or hook of the ACME settings serves where that fails, or where there is none. */
+async function writeChallenge(
+  { store, port, clock, acme, host, signal }: OrderContext,
+  change: Pick<DnsChange, 'action' | 'name' | 'value'>,
+): Promise<void> {
+  const tx = store.readSnapshot();
+  const zone = zoneOf(tx.list('dnsZone'), host);
+  const bySettings = (): Promise<void> =>
+    port.changeDns(
+      { ...change, acme, credentials: credentialsOf(store), nowMs: clock.now() },
+      signal,
+    );
+  try {
+    const problem = challengeProblem(tx, tx.get('certificate', host) ?? { id: host, stack: '' });
+    if (zone?.spec === undefined || problem !== undefined)
+      throw new Error(problem ?? `no DNS zone covers ${host}`);
+    await changeChallenge(await port.openZone(tx, zone.spec, signal), change);
+  } catch (error) {
+    if (!hasOwnDns(acme)) throw error;
+    return bySettings();
+  }
+  // Either may have set the record.
+  if (change.action === 'cleanup' && hasOwnDns(acme)) await bySettings().catch(() => undefined);
+}
+
 async function authorize(context: OrderContext, url: string): Promise<void> {
-  const { store, port, clock, log, client, account, acme, host, signal } = context;
+  const { clock, log, client, account, acme, host, signal } = context;
   const type = usesDns(host, acme) ? 'dns-01' : 'http-01';
   let authorization = (await client.post<Authorization>(account, url)).body;
   const challenge = authorization.challenges?.find((one) => one.type === type);
@@ -98,8 +125,7 @@ async function authorize(context: OrderContext, url: string): Promise<void> {
     const value = base64Url(
       sha256(new TextEncoder().encode(`${challenge.token}.${account.thumbprint}`)),
     );
-    const credentials = credentialsOf(store);
-    await port.changeDns({ action, name, value, acme, credentials, nowMs: clock.now() }, signal);
+    await writeChallenge(context, { action, name, value });
     if (action === 'present') await sleep(clock, acme.dnsWaitMs, signal);
   };
   if (authorization.status === 'pending') {

@@ -3,7 +3,8 @@ import { AssertionError, assert, messageOf, sleep } from '#lib';
 import type { Counter, Ms } from '#lib';
 import { Issuer } from '#proto';
 import type { AcmeSpec, Certificate } from '#proto';
-import { acmeOf, usesDns } from '../names.ts';
+import { awaitsRecords, challengeProblem } from './zone-challenges.ts';
+import { acmeOf, hasOwnDns, usesDns } from '../names.ts';
 import { backoffEndMs, hourMs } from '../plan.ts';
 import type { CertificateOptions } from '../port.ts';
 import { afterFailedCheck, afterFailure, concernsAccount } from './attempts.ts';
@@ -109,9 +110,13 @@ export class Orders {
     acme: AcmeSpec,
     thumbprint: string,
   ): Promise<string | undefined> {
-    if (usesDns(record.id, acme)) return undefined;
+    const { store } = this.#options;
+    if (usesDns(record.id, acme))
+      return hasOwnDns(acme) ? undefined : store.view((tx) => challengeProblem(tx, record));
     const problem = await this.#precheck.proxyProblem(record.id, thumbprint);
     if (!needsCheck(record, acme, this.#options.clock.now())) return undefined;
+    if (store.view((tx) => awaitsRecords(tx, record)))
+      return `${record.id} waits for its DNS records`;
     if (problem !== undefined || acme.skipsNameCheck) return problem;
     return this.#precheck.nameProblem(record.id, thumbprint);
   }

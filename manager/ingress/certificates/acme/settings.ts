@@ -5,8 +5,8 @@ import type { ClusterSpec } from '#proto';
 import { invalid, quoted, requireDuration, requireRange } from '#spec/validation';
 import type { WriteTransaction } from '../../../store/types.ts';
 import { ingressSpecOf } from '../../routes.ts';
-import { credentialsId } from '../names.ts';
-import { parseDnsServer, parseTsigKey } from './dns-update.ts';
+import { credentialsId, hasOwnDns } from '../names.ts';
+import { parseDnsServer, parseTsigKey } from '../../dns/wire.ts';
 
 const at = 'spec.ingress.acme';
 const textLengthMax = 64 << 10;
@@ -18,7 +18,8 @@ export function parseEnvironment(text: string): Readonly<Record<string, string>>
   return Object.fromEntries(lines.map((line) => line.split(/=(.*)/s, 2) as [string, string]));
 }
 
-function validateSpec(acme: AcmeSpec): void {
+/** `hasZones`: DNS-01 is possible without a server or hook in these settings. */
+function validateSpec(acme: AcmeSpec, hasZones: boolean): void {
   const { email, directoryUrl, caPem, eabKeyId, dnsServer, dnsHook } = acme;
   const checks = [
     [
@@ -66,10 +67,10 @@ function validateSpec(acme: AcmeSpec): void {
     );
   if (dnsServer !== '' && dnsHook !== '')
     throw invalid(`${at}.dns_hook`, '--acme-dns-server and --acme-dns-hook exclude each other');
-  if (acme.prefersDns && dnsServer === '' && dnsHook === '')
+  if (acme.prefersDns && !hasOwnDns(acme) && !hasZones)
     throw invalid(
       `${at}.prefers_dns`,
-      '--acme-challenge dns needs --acme-dns-server or --acme-dns-hook',
+      '--acme-challenge dns needs --acme-dns-server or --acme-dns-hook, or a DNS zone',
     );
   requireDuration(`${at}.dns_wait_ms`, '--acme-dns-wait', acme.dnsWaitMs, 0, 1_800_000);
   requireRange(`${at}.order_count_max`, '--acme-order-limit', acme.orderCountMax, 0, 3_000);
@@ -122,7 +123,9 @@ function updateAcme(
   givenCredentials: AcmeCredentials = AcmeCredentials.create(),
 ): AcmeSpec | undefined {
   const acme = { ...(given ?? current ?? AcmeSpec.create()), generation: current?.generation ?? 0 };
-  validateSpec(acme);
+  // The removal of the last zone must not make every later update of the cluster fail.
+  const hadZones = current?.prefersDns === true && !hasOwnDns(current);
+  validateSpec(acme, hadZones || tx.count('dnsZone') > 0);
   const isEmpty = AcmeSpec.encode({ ...acme, generation: 0 }).length === 0;
   if (acme.email === '' && !isEmpty) throw invalid(`${at}.email`, 'ACME needs --acme-email');
   const stored = tx.get('issuer', credentialsId);
