@@ -35,6 +35,9 @@ END
 done
 systemctl --quiet --root="$root" enable systemd-networkd 2>/dev/null ||
   chroot "$root" systemctl --quiet enable systemd-networkd
+# Only containers run it.
+ln -s /dev/null "$root/etc/systemd/system/postgresql.service"
+rm -rf "$root"/etc/postgresql/* "$root"/var/lib/postgresql/*
 # Spares the first boot the rebuilding of caches that are up to date.
 touch "$root/etc/.updated" "$root/var/.updated"
 

@@ -26,7 +26,7 @@ cgroup_file() { cat "/sys/fs/cgroup$(cut -d: -f3 "/proc/$(pid_of "$1")/cgroup")/
 list_state() {
   find /etc /opt /root /srv /usr /var -xdev \( -path /var/log -o -path /var/lib/apt -o -path /var/cache/apt \
     -o -path /var/lib/dpkg -o -path /var/lib/systemd -o -path /var/lib/containerd -o -path /var/tmp \
-    -o -path /var/cache/debconf -o -path /root/.cache -o -path /root/.config \) -prune -o -print
+    -o -path /var/backups -o -path /var/cache/debconf -o -path /root/.cache -o -path /root/.config \) -prune -o -print
   find /run -xdev -ipath '*tessera*' -o -path '/run/netns/*' -o -path '/run/containerd/s/*'
   nft list ruleset
   ls /sys/class/net

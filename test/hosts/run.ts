@@ -27,7 +27,7 @@ for (const signal of ['SIGINT', 'SIGTERM'])
 
 for (const suite of suites) {
   console.log(`== Debian ${suite}`);
-  const image = await provideImage(suite, [...depends, 'crun', 'wireguard-tools']);
+  const image = await provideImage(suite, [...depends, 'crun', 'postgresql']);
   const hosts = [new Machine(1, image), new Machine(2, image)] as const;
   const failedBefore = report.failed;
   await createNetwork();
