@@ -17,6 +17,7 @@ import type { AgentStorage } from './host/storage-port.ts';
 import type { GenericResources } from './task/generic-resources.ts';
 import type { ConnectStream } from './streams/stream-server.ts';
 import type { NetworkDiagnostics } from './requests/network-diagnostics.ts';
+import type { MakeMirrors } from './volumes/mirror/lazy-mirrors-io.ts';
 
 export interface AgentOptions extends Basics {
   /** Serves the cluster's routes. Default: none. */
@@ -53,6 +54,8 @@ export interface AgentOptions extends Basics {
   /** Generic resources that tasks may reserve; default none. */
   readonly genericResources?: GenericResources;
   readonly files: HostFiles;
+  /** For volumes with two copies; omitted on a simulated host. */
+  readonly makeMirrors?: MakeMirrors;
   readonly managerClient: ManagerClient;
   /** Omitted on a simulated host. */
   readonly connectStream?: ConnectStream;

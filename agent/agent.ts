@@ -20,7 +20,8 @@ import { reportedStatus } from './task/local-restart.ts';
 import { isNews } from './task/status.ts';
 import type { TaskView } from './task/task-record.ts';
 import { UsageSampler } from './usage/sampler.ts';
-import { VolumeStreams } from './volumes/volume-streams.ts';
+import type { Mirrors } from './volumes/mirror/lazy-mirrors-io.ts';
+import { VolumeStreams, isMounting } from './volumes/volume-streams.ts';
 import { RequestHandler } from './requests/request-handler.ts';
 import { streamServer } from './streams/index.ts';
 import type { StreamServer } from './streams/stream-server.ts';
@@ -46,6 +47,7 @@ export class Agent {
   readonly #demand: DemandReporter;
   readonly #session: Session;
   readonly #requests: RequestHandler;
+  readonly #mirrors: Mirrors | undefined;
   readonly #streams: StreamServer | undefined;
   readonly #imageReporter: ImageReporter;
   readonly #usage: UsageSampler | undefined;
@@ -135,6 +137,11 @@ export class Agent {
     options.files.clusterVolumes.onChange(() => this.describeNow());
     this.#streams = streamServer(options, tasks, volumeStreams);
     if (options.samplesUsage === true) this.#usage = new UsageSampler({ ...options, tasks });
+    this.#mirrors = options.makeMirrors?.({
+      isUsed: (volumeId) => tasks().some((view) => isMounting(view, volumeId)),
+      hasSession: () => this.#session.isUp,
+      onChange: () => this.describeNow(),
+    });
     this.#requests = new RequestHandler({
       ...options,
       tasks,
@@ -142,6 +149,7 @@ export class Agent {
       streams: this.#streams,
       volumeStreams,
       imagesChanged,
+      mirrors: this.#mirrors,
       volumesChanged: () => this.describeNow(),
     });
     this.#imageReporter = new ImageReporter({
@@ -248,6 +256,7 @@ export class Agent {
       await this.#networks.close();
       await streams;
       await usage;
+      await this.#mirrors?.stop();
     };
     const { clock, log } = this.#options;
     await withDeadline(clock, stopDeadlineMs, 'stopping the agent', rest()).catch(
@@ -282,6 +291,7 @@ export class Agent {
     this.#imageReporter.stop();
     this.#session.stop('leave');
     await withDeadline(clock, deadlineMs, 'stopping all tasks', this.#reconciler.drain());
+    await this.#mirrors?.leave();
     await withDeadline(clock, deadlineMs, 'removing the networks', this.#networks.clear());
     await this.#saver.close();
     await this.#payloads.close();
@@ -314,6 +324,7 @@ export class Agent {
     const networks = await storage.loadNetworks();
     if (networks !== undefined) this.#networks.restore(networks);
     await this.#retrying('adopting containers', (signal) => this.#reconciler.adopt(signal));
+    await this.#mirrors?.start();
     await this.#retrying('describing the host', async () => void (await this.#describe()));
     this.#abort.signal.throwIfAborted();
     log.info('agent started', { tasks: this.#reconciler.taskCount });

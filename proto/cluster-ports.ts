@@ -8,6 +8,8 @@ export const managerPortDefault = 7_377;
 export const dataPathPortDefault = 4_789;
 /** UDP ports of WireGuard; the second is in use while a node's key is rotated. */
 export const wireGuardPorts = [24_789, 24_790] as const;
+/** UDP port of the WireGuard tunnel for the data of volumes. */
+export const volumeTunnelPort = 24_793;
 
 export type ClusterRole = 'manager' | 'node';
 

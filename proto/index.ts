@@ -8,6 +8,7 @@ export {
   dataPathPortDefault,
   managerPortDefault,
   portText,
+  volumeTunnelPort,
   wireGuardPorts,
 } from './cluster-ports.ts';
 export type { FieldInfo, MessageCodec, Method } from './codec.ts';

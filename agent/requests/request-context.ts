@@ -5,6 +5,7 @@ import type { IngressProxy } from '../ingress/proxy-port.ts';
 import type { HostFiles } from '../host/host-files.ts';
 import type { Upgrader } from '../host/upgrade/upgrader.ts';
 import type { ClusterVolumes } from '../volumes/cluster-volumes.ts';
+import type { Mirrors } from '../volumes/mirror/lazy-mirrors-io.ts';
 import type { OpenObject } from '../object-store/object-store.ts';
 import type { VolumeStreams } from '../volumes/volume-streams.ts';
 import type { Runtime } from '../runtime/port.ts';
@@ -36,6 +37,7 @@ export interface RequestContext {
   readonly streams: StreamServer | undefined;
   readonly files: HostFiles;
   readonly volumes: ClusterVolumes;
+  readonly mirrors?: Mirrors | undefined;
   readonly volumeStreams: VolumeStreams | undefined;
   readonly openObject: OpenObject | undefined;
   readonly proxy: ProxyAccess;

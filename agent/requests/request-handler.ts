@@ -4,6 +4,7 @@ import type { WorkRequest } from '#proto';
 import { WorkDone } from '#proto';
 import type { OpenObject } from '../object-store/object-store.ts';
 import type { VolumeStreams } from '../volumes/volume-streams.ts';
+import type { Mirrors } from '../volumes/mirror/lazy-mirrors-io.ts';
 import type { HostFiles } from '../host/host-files.ts';
 import type { Upgrader } from '../host/upgrade/upgrader.ts';
 import type { Runtime } from '../runtime/port.ts';
@@ -35,12 +36,13 @@ import {
   listBackups,
   readBackup,
   receiveVolume,
+  removeVolume,
   sendVolume,
   storeBackup,
   uploadVolume,
 } from './volumes.ts';
 import { runBackupCommand, runRestic, serveFolder } from './backups.ts';
-import { changeSizedVolume } from './sized-volumes.ts';
+import { changeSizedVolume, followMirrors } from './sized-volumes.ts';
 
 /** Maximum concurrent requests; more are rejected with LIMIT_EXCEEDED. */
 export const requestsMax = 64;
@@ -51,6 +53,7 @@ export interface RequestHandlerOptions extends Omit<ProxyAccess, 'startedAtMs'> 
   readonly files: HostFiles;
   /** Omitted on a host that serves no streams. */
   readonly volumeStreams?: VolumeStreams;
+  readonly mirrors?: Mirrors | undefined;
   readonly managerClient: ManagerClient;
   readonly clock: Clock;
   readonly log: Logger;
@@ -181,9 +184,16 @@ export class RequestHandler {
           `this node is already handling ${requestsMax} requests`,
         );
       const tasks = this.#options.tasks();
-      const { volumeStreams, files } = this.#options;
+      const { volumeStreams, files, mirrors } = this.#options;
       const volumes = files.clusterVolumes;
-      const data = { files, volumes, volumeStreams, openObject, currentTasks: this.#options.tasks };
+      const data = {
+        files,
+        volumes,
+        mirrors,
+        volumeStreams,
+        openObject,
+        currentTasks: this.#options.tasks,
+      };
       const parts = { networkDiagnostics, upgrader, streams, ...data, stream, proxy: this.#proxy };
       await perform(request, { nodeId, runtime, clock, tasks, usage, ...parts, signal });
       if (changesImages.has(request.kind?.kind)) this.#options.imagesChanged?.();
@@ -265,7 +275,7 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
     case 'receiveVolume':
       return receiveVolume(kind.receiveVolume, context);
     case 'removeVolume':
-      return context.volumes.remove(kind.removeVolume);
+      return removeVolume(kind.removeVolume, context);
     case 'sizedVolume':
       return changeSizedVolume(kind.sizedVolume, context);
     case 'localVolume':
@@ -285,6 +295,7 @@ function perform(request: WorkRequest, context: RequestContext): Promise<void> {
     case 'uploadVolume':
       return uploadVolume(kind.uploadVolume, context);
     case 'mirrors':
+      return followMirrors(kind.mirrors, context);
     case undefined:
       throw new ClusterError(
         'UNIMPLEMENTED',

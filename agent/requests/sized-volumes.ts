@@ -1,7 +1,7 @@
-/** Snapshots, standby copies and sizes of the volumes on this host. */
+/** Snapshots, standby copies, second copies and sizes of the volumes on this host. */
 import { ClusterError } from '#lib';
 import { VolumeData } from '#proto';
-import type { WorkSizedVolume } from '#proto';
+import type { WorkMirrors, WorkSizedVolume } from '#proto';
 import { asRuntimeError } from '../volumes/runtime-error.ts';
 import { closeVolume, pidsUsing } from '../volumes/volume-streams.ts';
 import type { VolumeSource } from '../volumes/volume-streams.ts';
@@ -14,6 +14,13 @@ export async function changeSizedVolume(
 ): Promise<void> {
   const ids = await performSized(request, context, context.signal);
   await sendUp(context, { kind: 'snapshotIds', snapshotIds: { ids } });
+}
+
+export async function followMirrors(work: WorkMirrors, context: RequestContext): Promise<void> {
+  if (context.mirrors === undefined)
+    throw new ClusterError('UNIMPLEMENTED', 'this node cannot have copies of volumes');
+  for await (const mirrorReports of context.mirrors.follow(work, context.signal))
+    await sendUp(context, { kind: 'mirrorReports', mirrorReports });
 }
 
 /** Returns the ids of `SnapshotIds`. */

@@ -14,6 +14,7 @@ import type {
   WorkLocalVolume,
   WorkReadBackup,
   WorkReceiveVolume,
+  WorkRemoveVolume,
   WorkStoreBackup,
   WorkUploadVolume,
 } from '#proto';
@@ -48,6 +49,14 @@ export async function receiveVolume(
   }
   await volumes.receive(request, counted(), signal, reply);
   await sendUp(context, { kind: 'volumeReady', volumeReady: VolumeReady.create({ copiedBytes }) });
+}
+
+export async function removeVolume(
+  request: WorkRemoveVolume,
+  { mirrors, volumes }: RequestContext,
+): Promise<void> {
+  if (!request.isLeftover) await mirrors?.forget(request.volumeId);
+  await volumes.remove(request);
 }
 
 function incoming({ streamId, store }: WorkReceiveVolume, context: RequestContext): VolumeLink {

@@ -212,7 +212,7 @@ async function createVolumes(
   signal: AbortSignal,
 ): Promise<void> {
   for (const volume of record.task.volumes)
-    if (volume.isNew && mayCreateVolumes(record))
+    if (volume.isNew && !volume.isMirrored && mayCreateVolumes(record))
       // The step `volumes` tries again, and reports the error.
       await host.files.clusterVolumes.open(volume, signal).catch(() => undefined);
 }

@@ -1,5 +1,6 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger, Ms } from '#lib';
 import type { TaskVolume, VolumeDisk, VolumeReport, WorkRemoveVolume } from '#proto';
@@ -10,6 +11,7 @@ import { listBackups, readBackup, storeBackup } from './backup-folder-io.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
 import { KeyedQueue } from './keyed-queue.ts';
 import { ignoreMissing, leftovers, removeCopies } from './leftovers-io.ts';
+import { notOpen, openDevice, readRecord } from './mirror/copy-record-io.ts';
 import { boundFolder, mountStorage, unmountStorage } from './mounted-storage-io.ts';
 import { isPaused } from './pause-io.ts';
 import { asRuntimeError } from './runtime-error.ts';
@@ -20,6 +22,7 @@ import { describeStandby } from './sized/standby-io.ts';
 import { VolumeCopier } from './volume-copier-io.ts';
 import { filesOf } from './volume-files-io.ts';
 import {
+  exists,
   readState,
   removeData,
   replaceData,
@@ -118,6 +121,7 @@ class VolumeFolders implements ClusterVolumes {
     const { volumeId, options, name } = volume;
     if (Object.keys(options).length > 0) return this.#mounted(volume, signal);
     try {
+      if (volume.isMirrored) await untilOpen(this.#pathOf(volumeId), volume, signal);
       return await this.#brief(volumeId, async (path) => {
         if (this.#busy.get(volumeId) !== 'reading') await removeCopies(path);
         const before = await readState(path);
@@ -239,6 +243,22 @@ class VolumeFolders implements ClusterVolumes {
     await pathExists(target);
     return target;
   }
+}
+
+/** Its node may be about to become the primary. UNAVAILABLE if that takes longer. */
+async function untilOpen(
+  path: string,
+  { sinceEpoch }: TaskVolume,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let tries = 0; tries < 200; tries++) {
+    const isPlain = (await readRecord(path)) === undefined && (await exists(join(path, '_data')));
+    const isUsable = isPlain || (await openDevice(path)) !== undefined;
+    const epoch = isUsable ? (await readState(path))?.epoch : undefined;
+    if (epoch === 0 || (epoch ?? -1) >= sinceEpoch) return;
+    await sleep(100, undefined, { signal });
+  }
+  throw notOpen();
 }
 
 async function createData(path: string, disk: VolumeDisk | undefined): Promise<void> {

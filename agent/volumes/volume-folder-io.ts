@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { requireKnownFormat } from '#lib';
 import { CopyPhase, HeldCopy, VolumeReport } from '#proto';
 import { ignoreMissing, keepData, removeCopies } from './leftovers-io.ts';
+import { copyNames, describeCopy, recordFile } from './mirror/copy-record-io.ts';
 import { flushDisk, readDisk, removeDisk, renameDisk } from './sized/disk-io.ts';
 import { missingData, reportedPhase } from './volume-state.ts';
 import type { VolumeState } from './volume-state.ts';
@@ -96,15 +97,18 @@ export async function replaceData(path: string, old: string): Promise<void> {
   await removeDisk(join(path, '_old'));
 }
 
-/** Deletes everything but the data that was set aside, and a standby copy. Needs no free space, and can be repeated. */
+/** Deletes everything but the data that was set aside, a standby copy, and the copy of a mirror. Needs no free space, and can be repeated. */
 export async function removeData(path: string): Promise<void> {
   const removed = join(path, '_removed');
   await removeDisk(removed);
   // Renamed first, so that an interrupted removal leaves nothing that looks like a complete copy.
   await renameDisk(join(path, '_data'), removed).catch(ignoreMissing);
   await removeCopies(path);
-  for (const name of await namesIn(path))
-    if (!asidePattern.test(name) && !/^_?standby/.test(name)) await removeDisk(join(path, name));
+  const names = await namesIn(path);
+  const spared = names.includes(recordFile) ? copyNames : [];
+  for (const name of names)
+    if (!asidePattern.test(name) && !/^_?standby/.test(name) && !spared.includes(name))
+      await removeDisk(join(path, name));
   // Fails if something was set aside.
   await rmdir(path).catch(() => undefined);
 }
@@ -135,6 +139,8 @@ export async function reportOf(
     }
     const standby = names.includes(standbyFile) ? await describeStandby(path, volumeId) : undefined;
     if (standby !== undefined) copies.push(standby);
+    const mirrored = names.includes(recordFile) ? await describeCopy(path, volumeId) : undefined;
+    if (mirrored !== undefined) copies.push(mirrored);
   }
   return VolumeReport.create({ directory, copies });
 }

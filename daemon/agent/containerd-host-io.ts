@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import {
   checkDisks,
   hostFiles,
+  lazyMirrors,
   openNetworkProbe,
   openS3Object,
   packageHost,
@@ -181,6 +182,13 @@ export function containerdHost(options: Options, monitor: HostMonitor): MakeAgen
         basics.log,
         sockets,
       ),
+      makeMirrors: lazyMirrors({
+        ...basics,
+        directory: join(options.dataDirectory, 'volumes', '.cluster'),
+        runDirectory: join(options.runDirectory, 'copies'),
+        cgroupParent: options.cgroupParent,
+        onAddress: (address) => firewalls.setVolumeTunnel(address),
+      }),
       routes: hostRoutes,
       tunnelKeys: () => wireGuard.publishedKeys,
       leave: () => firewalls.leave(),

@@ -7,6 +7,7 @@ import type {
   HostFiles,
   HostMonitor,
   IngressProxy,
+  MakeMirrors,
   NetworkConsumer,
   NetworkDiagnostics,
   OpenNetworkProbe,
@@ -71,6 +72,8 @@ export interface AgentHost {
   /** Default: logs are not sent to drains. */
   readonly sendToDrain?: SendToDrain;
   readonly files: HostFiles;
+  /** Default: no copies of volumes with two copies. */
+  readonly makeMirrors?: MakeMirrors;
   /** CIDRs that the host has routes to. Default: none. */
   readonly routes?: () => Promise<readonly string[]>;
   /** Public keys for encrypted networks. Default: none. */

@@ -24009,6 +24009,7 @@ export interface HeldMirror {
   readonly isPrimary: boolean;
   readonly isComplete: boolean;
   readonly isUnformatted: boolean;
+  readonly phase: MirrorPhase;
 }
 export const HeldMirror: MessageCodec<HeldMirror> = {
   typeName: 'tessera.v1.HeldMirror',
@@ -24022,9 +24023,10 @@ export const HeldMirror: MessageCodec<HeldMirror> = {
     { name: 'isPrimary', number: 7, type: 'bool', shape: 'one' },
     { name: 'isComplete', number: 8, type: 'bool', shape: 'one' },
     { name: 'isUnformatted', number: 9, type: 'bool', shape: 'one' },
+    { name: 'phase', number: 10, type: 'object', shape: 'one', names: MirrorPhaseNames },
   ],
   create(init) {
-    return { sinceEpoch: 0, epoch: 0, pairing: 0, lineage: 0, nodeId: '', peerId: '', isPrimary: false, isComplete: false, isUnformatted: false, ...init };
+    return { sinceEpoch: 0, epoch: 0, pairing: 0, lineage: 0, nodeId: '', peerId: '', isPrimary: false, isComplete: false, isUnformatted: false, phase: 0, ...init };
   },
   write(m, w) {
     if (m.sinceEpoch !== 0) w.uint32(8).uint32(m.sinceEpoch);
@@ -24036,6 +24038,7 @@ export const HeldMirror: MessageCodec<HeldMirror> = {
     if (m.isPrimary !== false) w.uint32(56).bool(m.isPrimary);
     if (m.isComplete !== false) w.uint32(64).bool(m.isComplete);
     if (m.isUnformatted !== false) w.uint32(72).bool(m.isUnformatted);
+    if (m.phase !== 0) w.uint32(80).int32(m.phase);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24074,6 +24077,9 @@ export const HeldMirror: MessageCodec<HeldMirror> = {
           break;
         case 9:
           m.isUnformatted = r.bool();
+          break;
+        case 10:
+          m.phase = r.int32() as MirrorPhase;
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -26,6 +26,7 @@ const operationWords: Readonly<Record<VolumeOperationKind, string>> = {
   [VolumeOperationKind.RESTORE_SNAPSHOT]: 'Restoring',
   [VolumeOperationKind.CLONE]: 'Cloning',
   [VolumeOperationKind.USE_STANDBY]: 'Preparing',
+  [VolumeOperationKind.MIRROR]: 'Preparing',
 };
 
 export function fillTone(volume: Volume, node: Node | undefined): State['tone'] {

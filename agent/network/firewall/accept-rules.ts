@@ -2,12 +2,13 @@
  * The accept rules for other firewalls: traffic from and to our bridges, and between hosts. Our own rules can still drop
  * it, because a packet has to be accepted by every table. Pure.
  */
-import { wireGuardPorts } from '#proto';
+import { volumeTunnelPort, wireGuardPorts } from '#proto';
 import { hostKey } from '../view/view.ts';
 import type { NetworkView } from '../view/view.ts';
 import { bridgePrefix } from '../overlay/names.ts';
 import { isEncrypted, isOverlay } from '../overlay/network-plan.ts';
 import { tunnelPrefix } from '../wireguard/tunnel-address.ts';
+import { volumeTunnel } from '../../volumes/mirror/addresses.ts';
 import type { Hook } from './foreign-table.ts';
 
 /** Device names; a trailing `*` matches any suffix. */
@@ -39,11 +40,15 @@ export function acceptRulesOf(
   dataPaths: readonly DataPath[],
 ): AcceptRules {
   const bridges = [overlayBridges, defaultBridge];
+  const volumes = dataPaths.some(({ portMin }) => portMin === volumeTunnelPort)
+    ? [volumeTunnel]
+    : [];
   return {
     prerouting: [{ from: overlayBridges }],
     input: [
       { from: overlayBridges },
       { from: `${tunnelPrefix}*` },
+      ...volumes.map((from) => ({ from })),
       ...dataPaths.map((dataPath) => ({ dataPath })),
     ],
     forward: [
@@ -51,7 +56,7 @@ export function acceptRulesOf(
       ...bridges.flatMap((from) => uplinks.map((to) => ({ from, to }))),
     ],
     output: [
-      ...[...bridges, `${tunnelPrefix}*`].map((to) => ({ to })),
+      ...[...bridges, `${tunnelPrefix}*`, ...volumes].map((to) => ({ to })),
       ...dataPaths.map((dataPath) => ({ dataPath: { ...dataPath, isOutgoing: true } })),
     ],
   };

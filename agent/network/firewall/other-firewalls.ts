@@ -1,7 +1,8 @@
 import { CoalescingTimer, messageOf } from '#lib';
 import type { Clock, Counter, Logger, Metrics, Ms } from '#lib';
-import { dataPathPortDefault } from '#proto';
+import { dataPathPortDefault, volumeTunnelPort } from '#proto';
 import type { OnTableWritten } from '../../host/problems/rejected-tables.ts';
+import { volumeTunnel } from '../../volumes/mirror/addresses.ts';
 import type { NetworkConsumer } from '../view/consumer.ts';
 import type { NetworkView } from '../view/view.ts';
 import type { FirewallHost, ForeignTable } from './firewall-host.ts';
@@ -44,6 +45,7 @@ export class OtherFirewalls implements NetworkConsumer {
   readonly #checkTimer: CoalescingTimer;
   readonly #changes: Counter;
   #dataPaths: readonly DataPath[] = [];
+  #tunnelAddress = '';
   /** The network state is known; until then the rules of a previous run stay unchanged. */
   #hasManagerState = false;
   /** Tables that this run has changed, as `TOOL NAME`. */
@@ -84,6 +86,13 @@ export class OtherFirewalls implements NetworkConsumer {
     this.#hasManagerState = true;
     this.#dataPaths = dataPaths;
     await this.#checkNow();
+  }
+
+  /** `address`: this node's data-path address while it has a tunnel for volumes; else empty. */
+  setVolumeTunnel(address: string): void {
+    if (address === this.#tunnelAddress) return;
+    this.#tunnelAddress = address;
+    void this.#checkNow();
   }
 
   /** Keeps the rules for running containers. */
@@ -158,8 +167,13 @@ export class OtherFirewalls implements NetworkConsumer {
     const isFromPreviousRun = hasRules && !this.#changedTables.has(key);
     if (!this.#hasManagerState && !isLeaving && isFromPreviousRun) return false;
     const { localAddress } = this.#options;
+    const tunnel = {
+      address: this.#tunnelAddress,
+      portMin: volumeTunnelPort,
+      portMax: volumeTunnelPort,
+    };
     const dataPaths = await Promise.all(
-      this.#dataPaths.map(async (one) => ({
+      [...this.#dataPaths, ...(tunnel.address === '' ? [] : [tunnel])].map(async (one) => ({
         ...one,
         address: (await localAddress?.(one.address)) ?? one.address,
       })),
@@ -244,7 +258,8 @@ function firewalldChange(
 ): string {
   const zoneRules = chains.get('filter_INPUT_ZONES')?.rules ?? [];
   const isThere = change === 'remove';
-  const interfaces = devices
+  const hasTunnel = isThere || dataPaths.some(({ portMin }) => portMin === volumeTunnelPort);
+  const interfaces = [...devices, ...(hasTunnel ? [volumeTunnel] : [])]
     .filter((device) => zoneRules.some((rule) => isOf(rule, device)) === isThere)
     .map((device) => `--${change}-interface=${device}`);
   const ports = new Set(dataPaths.map(portOf));

@@ -11,7 +11,7 @@ export interface Device {
   readonly isCard: boolean;
 }
 
-const own = /^(?:lo$|tessera\d|tsb|tswg)/;
+const own = /^(?:lo$|tessera\d|tsb|tswg|tsdisk)/;
 
 /** Sorted; without bridges that only connect containers or virtual machines. */
 export function uplinksOf(devices: readonly Device[]): readonly string[] {

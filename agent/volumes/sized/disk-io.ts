@@ -7,10 +7,12 @@ import type { Ms } from '#lib';
 import { scriptFile } from '#lib/script-file-io';
 import type { VolumeDisk } from '#proto';
 import { runCommand } from '../../host/command-io.ts';
+import type { CommandOptions } from '../../host/command-io.ts';
 import { isMounted } from '../../host/mounts-io.ts';
 import { isInstalled } from '../../host/problems/host-facts-io.ts';
 import { roomForDisks } from '../disk-space-io.ts';
 import { KeyedQueue } from '../keyed-queue.ts';
+import { isCopy, notOpen, openDevice } from '../mirror/copy-record-io.ts';
 
 const script = scriptFile(import.meta.url, 'disk.sh');
 
@@ -30,8 +32,12 @@ export function onDiskMounted(listener: (file: string) => void): void {
 }
 
 /** Its output. RUNTIME_ERROR or DISK_FULL with its message. */
-export async function runTool(what: string, argv: readonly string[]): Promise<string> {
-  const result = await runCommand(argv, { deadlineMs: toolDeadlineMs, isWaiting: true });
+export async function runTool(
+  what: string,
+  argv: readonly string[],
+  options: CommandOptions = { deadlineMs: toolDeadlineMs, isWaiting: true },
+): Promise<string> {
+  const result = await runCommand(argv, options);
   if (result.exitCode === 0) return result.stdout;
   const why = result.stderr.trim().split('\n').slice(-3).join('; ');
   const code = why.includes('No space left on device') ? 'DISK_FULL' : 'RUNTIME_ERROR';
@@ -70,7 +76,7 @@ export async function readDisk(file: string): Promise<VolumeDisk | undefined> {
 }
 
 /** DISK_FULL unless the host can spare the space. */
-async function requireRoom(file: string, neededBytes: number): Promise<void> {
+export async function requireRoom(file: string, neededBytes: number): Promise<void> {
   const freeBytes = await roomForDisks(dirname(file));
   if (neededBytes <= freeBytes) return;
   throw new ClusterError(
@@ -106,14 +112,33 @@ export async function createDataDisk(file: string, disk: VolumeDisk): Promise<st
   return data;
 }
 
+/** Writes an empty file system with the folder `data`. `point`: a path where it can be mounted for a moment. */
+export async function formatDevice(
+  device: string,
+  filesystem: string,
+  point: string,
+): Promise<void> {
+  await runAction('creating the volume', 'format', filesystem, device, point);
+}
+
+/** What to mount: the file, or the DRBD device over it. UNAVAILABLE while that must not be used. */
+async function sourceOf(file: string): Promise<string> {
+  const source = (await isCopy(file)) ? await openDevice(dirname(file)) : file;
+  if (source === undefined) throw notOpen();
+  return source;
+}
+
 /** Returns the mount point. DATA_LOSS if there is no such disk. */
 export function mountDisk(file: string): Promise<string> {
   const target = mountPointOf(file);
   return queue.run(dirname(file), async () => {
+    const source = await sourceOf(file);
     if (await isMounted(target)) return target;
     const disk = await readDisk(file);
     if (disk === undefined) throw new ClusterError('DATA_LOSS', `${file} is missing`);
-    await runAction('mounting the volume', 'mount', disk.filesystem, file, target);
+    await runAction('mounting the volume', 'mount', disk.filesystem, source, target);
+    // The other copy may have taken over while this one was frozen.
+    await sourceOf(file);
     onMounted?.(file);
     return target;
   });

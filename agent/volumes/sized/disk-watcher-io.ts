@@ -1,12 +1,14 @@
 /** Watches the mounted disks of a host: deletes snapshots before they fill one, and tells how full each is. */
 import { readFile, realpath, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '#lib';
 import type { Logger, Ms } from '#lib';
 import { CopyPhase, snapshotsOf } from '#proto';
 import type { HeldCopy, VolumeReport } from '#proto';
 import { isMounted, mountPoints } from '../../host/mounts-io.ts';
 import { roomForDisks } from '../disk-space-io.ts';
+import { whyNoMirrors } from '../mirror/mirror-check-io.ts';
 import { namesIn } from '../volume-folder-io.ts';
 import {
   filesystems,
@@ -24,6 +26,7 @@ import { Subvolumes } from './subvolumes-io.ts';
 const checkPeriodMs: Ms = 1_000;
 /** Pause after a check that found nothing to delete in a full disk, or failed. */
 const restMs: Ms = 10_000;
+const listingMs: Ms = 2_000;
 const btrfsMagic = 0x9123_683e;
 
 /** After an error, newer kernels leave ext4 mounted `rw`, and add one of the last two. */
@@ -46,6 +49,11 @@ export class DiskWatcher {
   readonly #watched = new Set<string>();
   /** What was last reported, by disk. Every change of the report is a write to the cluster's store. */
   readonly #usedBytes = new Map<string, number>();
+  /** By mount point. */
+  readonly #listings = new Map<
+    string,
+    { names: readonly string[]; pending: Promise<void> | undefined }
+  >();
   #free = { bytes: 0, reservedBytes: -1 };
 
   constructor(directory: string, log: Logger) {
@@ -75,17 +83,19 @@ export class DiskWatcher {
     if (hasMoved || reservedBytes !== this.#free.reservedBytes)
       this.#free = { bytes, reservedBytes };
     const unsupported = await unsupportedFilesystems();
+    const drbd = await whyNoMirrors();
     return {
       ...report,
       copies,
-      unsupported,
+      unsupported: drbd === undefined ? unsupported : { ...unsupported, drbd },
+      canMirror: drbd === undefined,
       filesystems: filesystems.filter((name) => !(name in unsupported)),
       freeBytes: this.#free.bytes,
     };
   }
 
   async #describe(copy: HeldCopy): Promise<HeldCopy> {
-    if (copy.phase === CopyPhase.STANDBY) return copy;
+    if (copy.phase === CopyPhase.STANDBY || copy.phase === CopyPhase.MIRROR) return copy;
     const file = join(this.#directory, copy.volumeId, copy.folder || '_data');
     const disk = await readDisk(file);
     const root = mountPointOf(file);
@@ -97,12 +107,25 @@ export class DiskWatcher {
     if (Math.abs(bytes - last) > disk.sizeBytes / 200 || last === 0)
       this.#usedBytes.set(file, bytes);
     const hasFailed = await isReadOnly(root);
-    // A damaged disk must not keep the node from reporting the others.
-    const names = await namesIn(root).catch(() => []);
+    const names = await this.#namesIn(root);
     const held = snapshotsOf(names).filter(({ kind }) => kind === 'copy');
     const holders = [...new Set(held.map(({ name }) => name))].toSorted();
     const usedBytes = this.#usedBytes.get(file) ?? bytes;
     return { ...copy, disk, usedBytes, holders, isReadOnly: hasFailed };
+  }
+
+  /** A damaged or frozen disk must neither keep the node from reporting the others, nor take more than one thread. */
+  async #namesIn(root: string): Promise<readonly string[]> {
+    const known = this.#listings.get(root) ?? { names: [], pending: undefined };
+    this.#listings.set(root, known);
+    known.pending ??= namesIn(root)
+      .then(
+        (names) => void (known.names = names),
+        () => undefined,
+      )
+      .finally(() => (known.pending = undefined));
+    await Promise.race([known.pending, sleep(listingMs, undefined, { ref: false })]);
+    return known.names;
   }
 
   #watch(file: string): void {
@@ -112,6 +135,7 @@ export class DiskWatcher {
       if (!(await isMounted(mountPointOf(file)))) {
         this.#watched.delete(file);
         this.#usedBytes.delete(file);
+        this.#listings.delete(mountPointOf(file));
         // It may have been mounted again just now.
         if (await isMounted(mountPointOf(file))) this.#watch(file);
         return;

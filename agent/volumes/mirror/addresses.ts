@@ -1,0 +1,27 @@
+/**
+ * Addresses in the tunnel for volumes. Pure. They are derived from ids, so nothing is allocated, and a copy that a node
+ * has kept for too long can never connect to that of another volume.
+ */
+import { createHash } from 'node:crypto';
+
+/** Not `tswg...`: the overlay's rules let only VXLAN through those. */
+export const volumeTunnel = 'tsdisk0';
+
+/** RFC 4193. 40 bits for the node and 40 for the volume follow. */
+const prefix = 'fd5c7a1e93b5';
+
+const hashOf = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 10);
+
+/** As the kernel prints it. */
+function format(hex: string): string {
+  const groups = hex.padEnd(32, '0').match(/.{4}/g) ?? [];
+  return new URL(`http://[${groups.join(':')}]`).hostname.slice(1, -1);
+}
+
+export const tunnelNetwork = `${format(prefix)}/48`;
+
+/** The only addresses from which the node may send. */
+export const networkOf = (nodeId: string): string => `${format(prefix + hashOf(nodeId))}/88`;
+
+export const addressOf = (nodeId: string, volumeId: string): string =>
+  format(prefix + hashOf(nodeId) + hashOf(volumeId));

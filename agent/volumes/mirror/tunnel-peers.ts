@@ -1,0 +1,25 @@
+/** Turns the peers that the tunnel should have into arguments of `wg set`. Pure. */
+import { isIP } from 'node:net';
+import { volumeTunnelPort } from '#proto';
+import type { TunnelPeer } from '#proto';
+import { networkOf } from './addresses.ts';
+
+/** `present`: the output of `wg show DEVICE allowed-ips`. A peer whose key the leader does not know keeps its last one. */
+export function peerArguments(peers: readonly TunnelPeer[], present: string): readonly string[] {
+  const rows = present
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => line.split(/\s+/));
+  const wanted = peers.flatMap(({ nodeId, address, publicKey }) => {
+    const network = networkOf(nodeId);
+    const key = publicKey || rows.find((row) => row.includes(network))?.[0];
+    if (key === undefined || isIP(address) === 0) return [];
+    const endpoint = `${isIP(address) === 6 ? `[${address}]` : address}:${volumeTunnelPort}`;
+    return [{ key, settings: ['endpoint', endpoint, 'allowed-ips', network] }];
+  });
+  const gone = rows.filter(([key]) => !wanted.some((peer) => peer.key === key));
+  return [
+    ...gone.flatMap(([key = '']) => ['peer', key, 'remove']),
+    ...wanted.flatMap(({ key, settings }) => ['peer', key, ...settings]),
+  ];
+}
