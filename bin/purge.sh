@@ -82,7 +82,7 @@ remove_networks() {
     done
     for link in $(ip -o link | sed 's/^[0-9]*: \([^:@]*\).*/\1/'); do
       case $link in
-      tessera0 | tswg[01] | ts[bv]???????????? | te[0-9a-f]???????????? | ts????????????)
+      tessera0 | tswg[01] | tsdisk0 | ts[bv]???????????? | te[0-9a-f]???????????? | ts????????????)
         # Deleting one end of a pair deletes the other one too.
         ! ip link delete dev "$link" 2>/dev/null || found="$found $link"
         ;;
@@ -98,7 +98,7 @@ remove_networks() {
 remove_rules() {
   nft list tables | while read -r _ family name; do
     case $name in
-    tessera | tessera_overlay | tessera_mesh | tessera_fast | tessera_user | tessera_addresses)
+    tessera | tessera_overlay | tessera_mesh | tessera_fast | tessera_user | tessera_addresses | tessera_volumes)
       ! nft delete table "$family" "$name" || deleted 'nftables table' "$family $name"
       ;;
     esac
@@ -184,6 +184,29 @@ remove_from() {
   fi
 }
 
+# Arguments: a command, which gets the folder and the minor of each copy of a volume that DRBD has.
+each_copy() {
+  for file in "$run"/copies/*/minor; do
+    [ ! -e "$file" ] || "$1" "${file%/*}" "$(cat "$file")" 2>/dev/null || :
+  done
+}
+
+# No container can exit while its writes are frozen. They succeed when the freeze ends, so the containers are killed first.
+thaw_copy() {
+  grep -qE "^ *$2: cs:.* [C ] s" /proc/drbd || return 0
+  read -r _ own other <"$1/peer" && drbdsetup disconnect "$own" "$other" --force=yes
+  for path in $(grep -lsF " /dev/drbd$2 " /proc/[0-9]*/mountinfo); do
+    ! grep -qsE '/[a-z0-9]{25}\.' "${path%/*}/cgroup" || kill -KILL "$(echo "$path" | tr -dc 0-9)"
+  done
+  drbdsetup resume-io "$2"
+}
+
+remove_copy() {
+  umount --all-targets "/dev/drbd$2"
+  drbdsetup down "tessera-${1##*/}" && deleted 'DRBD device' "drbd$2"
+  rm -f "/run/drbd/drbd-minor-$2.conf" "/run/drbd/drbd-resource-tessera-${1##*/}.conf"
+}
+
 # The file systems of volumes with a size, also of those that are kept. The kernel frees their loop devices.
 unmount_disks() {
   for path in "$data"/volumes/.cluster/*/*.mount; do
@@ -206,14 +229,16 @@ remove_files() {
   unmount_disks
   [ ! -d "$data" ] || remove_from "$data" /var/lib/tessera agent agent.key certificates first.bin image join.json keys.json logs node.json \
     pid raft tasks volumes
-  [ ! -d "$run" ] || remove_from "$run" /run/tessera addresses networks.json proxy secrets sysctls tessera.sock
+  [ ! -d "$run" ] || remove_from "$run" /run/tessera addresses copies networks.json proxy secrets sysctls tessera.sock
   rm -rf --one-file-system /var/cache/tessera
 }
 
 remove_all() {
   remove_addresses
   remove_proxy
+  each_copy thaw_copy
   remove_containers
+  each_copy remove_copy
   remove_networks
   remove_groups
   restore_sysctls
