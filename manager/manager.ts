@@ -42,6 +42,7 @@ import { storeVersion } from './store/stored-versions.ts';
 import type { AnyObject, Store, Subscription, TableName } from './store/types.ts';
 import {
   NodeTransfers,
+  MirrorLoop,
   StandbyLoop,
   VolumeBackups,
   VolumeMover,
@@ -362,6 +363,7 @@ export class Manager {
       volumes: () => new VolumeMover({ ...dependencies, transfers }),
       volumeSnapshots: () => snapshotSchedule({ ...dependencies, transfers }),
       volumeStandbys: () => new StandbyLoop({ ...dependencies, transfers }),
+      volumeMirrors: () => new MirrorLoop({ ...dependencies, work, transfers }),
       volumeBackups: () =>
         new VolumeBackups({
           ...dependencies,

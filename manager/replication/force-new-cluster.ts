@@ -63,6 +63,17 @@ function demoteOthers(tx: WriteTransaction, nodeId: string, nowMs: Ms): readonly
   return demoted.sort((a, b) => (a < b ? -1 : 1));
 }
 
+/** The lost entries may have let one copy of a volume go on alone, so the nodes report again what they have. */
+function distrustMirrors(tx: WriteTransaction, nowMs: Ms): void {
+  const volumes = [...tx.list('volume')].filter(({ mirror }) => mirror !== undefined);
+  if (volumes.length === 0) return;
+  const search = { startedAtMs: nowMs, formerManagers: [] };
+  for (const volume of volumes) tx.update('volume', { ...volume, search });
+  for (const node of [...tx.list('node')])
+    if (node.description?.volumeReport !== undefined)
+      tx.update('node', { ...node, description: { ...node.description, volumeReport: undefined } });
+}
+
 export interface ForceNewClusterOptions {
   readonly nodeId: string;
   readonly address: string;
@@ -127,7 +138,10 @@ export class ForceNewCluster {
     const { nodeId, clock, disk, store } = this.#options;
     if (this.#record?.forced === undefined) return;
     const lastEntryAtMs = store.view(newestChangeMs);
-    const { value: demoted } = await store.update((tx) => demoteOthers(tx, nodeId, clock.now()));
+    const { value: demoted } = await store.update((tx) => {
+      distrustMirrors(tx, clock.now());
+      return demoteOthers(tx, nodeId, clock.now());
+    });
     if (this.#found !== undefined) this.#found = { ...this.#found, lastEntryAtMs, demoted };
     const record = { ...this.#record, forced: undefined };
     await saveMember(disk('member'), record);

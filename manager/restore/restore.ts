@@ -202,7 +202,12 @@ export function restoredState(
         stamp({ ...node, description: { ...node.description, volumeReport: undefined } }),
       );
   const search = { startedAtMs: nowMs, formerManagers: hostnames(removed) };
-  const unfinished = { move: undefined, operation: undefined, standby: undefined };
+  const unfinished = {
+    move: undefined,
+    operation: undefined,
+    standby: undefined,
+    mirror: undefined,
+  };
   for (const volume of backup.list('volume'))
     if (!volume.isRemoving && !isMountedAnywhere(volume))
       next.put('volume', stamp({ ...volume, ...unfinished, failedMoves: [], search }));

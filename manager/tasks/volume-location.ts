@@ -35,10 +35,15 @@ export function endangersKept({ oldCopies }: Volume, node: Node | undefined): bo
 
 /** Undefined for a folder. */
 export function spaceClaim(volume: Volume): SpaceClaim | undefined {
-  const { id: volumeId, nodeId, move, standby, operation, spec } = volume;
+  const { id: volumeId, nodeId, move, standby, operation, spec, mirror } = volume;
   const disk = nodeId === '' ? diskOf(spec?.storage) : (operation?.disk ?? volume.disk);
   if (disk === undefined || volume.isRemoving) return undefined;
-  const nodeIds = [nodeId, move?.nodeId ?? '', standby?.targetId ?? ''].filter((id) => id !== '');
+  const nodeIds = [
+    nodeId,
+    move?.nodeId ?? '',
+    standby?.targetId ?? '',
+    mirror?.secondaryId ?? '',
+  ].filter((id) => id !== '');
   return { volumeId, disk, nodeIds };
 }
 

@@ -57,6 +57,7 @@ export function assignVolumes(
       isNew,
       options: spec?.options ?? {},
       disk: isNew ? next.disk : undefined,
+      isMirrored: next.mirror !== undefined,
       snapshot: needsSnapshot(tx, task, next)
         ? timedSnapshotId(nowMs, 'deployment', 'before-update')
         : '',

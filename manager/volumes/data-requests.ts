@@ -8,7 +8,12 @@ import {
   VolumeMovePhase,
   diskOf,
   heldCopy,
+  hasSnapshots,
+  hasTwoCopies,
   isMissing,
+  mirrorCopy,
+  wantsTwoCopies,
+  MirrorPhase,
   nodeNotReady,
   standbyCopy,
 } from '#proto';
@@ -24,15 +29,23 @@ import {
   isMountedAnywhere,
   volumeIndexOf,
 } from '../tasks/volume-location.ts';
+import { mirrorObstacle } from './mirror/choose-secondary.ts';
 import { diskObstacle } from './plan-operation.ts';
 import {
   adoptCopy,
+  adoptMirrorCopy,
   adoptStandby,
   cancelMove,
   isComplete,
   isRestoredInPlace,
 } from './volume-changes.ts';
-import { companions, isUnprepared, usersOf, waitingFor, withPresentPlacement } from './volume-users.ts';
+import {
+  companions,
+  isUnprepared,
+  usersOf,
+  waitingFor,
+  withPresentPlacement,
+} from './volume-users.ts';
 
 export const nameOf = ({ spec, id }: Volume): string => spec?.name ?? id;
 export const hostOf = (node: Node): string => node.description?.hostname || node.id;
@@ -138,6 +151,9 @@ export function startMove(
     requireIdle(one);
     sourceOf(tx, one);
     requireKeptSafe(one, node);
+    const obstacle = wantsTwoCopies(one) ? mirrorObstacle(node) : undefined;
+    if (obstacle !== undefined)
+      throw refused(`volume ${nameOf(one)} has two copies, and ${obstacle}`);
     const isUsed = usersOf(tx, one).length > 0;
     const move = VolumeMove.create({
       nodeId: node.id,
@@ -208,11 +224,40 @@ function requireLost(tx: ReadTransaction, volume: Volume, standby: Node): void {
     );
 }
 
+/** For the copy of a mirror: only while the cluster cannot go on by itself. */
+function requireAdoptable(tx: ReadTransaction, volume: Volume, node: Node): void {
+  const { mirror, search } = volume;
+  const name = nameOf(volume);
+  requireUsableNode(node);
+  if (
+    mirrorCopy(volume, node)?.mirror?.isComplete !== true ||
+    (mirror?.secondaryId === node.id && mirror.syncedPercent > 0)
+  )
+    throw refused(
+      `the copy of volume ${name} on ${hostOf(node)} is incomplete: it was still catching up`,
+    );
+  if (search !== undefined) return;
+  if (hasTwoCopies(volume) && !isLost(volume, (id) => tx.get('node', id)))
+    throw refused(
+      `both copies of volume ${name} are current: to use the other one, run 'tsctl volume move ${name} NODE'`,
+    );
+  const isWaiting =
+    mirror !== undefined && (mirror.phase !== MirrorPhase.ALONE || mirror.error !== '');
+  const isInUse = usersOf(tx, volume).some((task) => !isUnprepared(task));
+  if (!isWaiting || isInUse) requireReplaceable(tx, volume);
+}
+
 export function adopt(tx: WriteTransaction, ref: string, nodeRef: string, nowMs: Ms): string {
   const volume = findVolume(tx, ref);
   const name = nameOf(volume);
   const nodes = [...tx.list('node')];
   const standbyId = volume.standby?.nodeId ?? '';
+  const named = nodeRef === '' ? undefined : findNode(tx, nodeRef);
+  if (named !== undefined && mirrorCopy(volume, named) !== undefined) {
+    requireAdoptable(tx, volume, named);
+    tx.update('volume', adoptMirrorCopy(volume, named, nodes, nowMs));
+    return volume.id;
+  }
   if (nodeRef === '' && standbyId === '')
     throw refused(
       `volume ${name} has no standby copy: name the node whose copy to use, see 'tsctl volume inspect --pretty ${name}'`,
@@ -247,6 +292,11 @@ export function adopt(tx: WriteTransaction, ref: string, nodeRef: string, nowMs:
 /** The node to restore to: the requested one, else the volume's current node, or any ready node if that is lost. */
 export function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: string): Node {
   requireReplaceable(tx, volume);
+  const isAtHand = !isLost(volume, (id) => tx.get('node', id)) && volume.search === undefined;
+  if (volume.mirror !== undefined && !hasSnapshots(volume) && isAtHand)
+    throw refused(
+      `a backup replaces the whole ext4 of volume ${nameOf(volume)}: run 'tsctl volume update --copies 1 ${nameOf(volume)}' first, and '--copies 2' afterwards`,
+    );
   const chosen = nodeRef === '' ? tx.get('node', volume.nodeId) : findNode(tx, nodeRef);
   if (chosen !== undefined && (nodeRef !== '' || chosen.status?.state === NodeState.READY)) {
     requireUsableNode(chosen);

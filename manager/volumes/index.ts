@@ -18,7 +18,8 @@
  * | `volume-groups.ts` | finds the volumes whose snapshots are taken at one moment |
  * | `snapshot-schedule.ts` | takes snapshots on their schedule |
  * | `plan-standby.ts`, `standby-loop.ts` | decide about standby copies, and update them |
- * | `volume-jobs.ts`, `node-requests.ts` | the loop under the last two, and their requests to nodes |
+ * | `mirror/` | keeps two copies of a volume, and decides which may go on alone |
+ * | `volume-jobs.ts`, `node-requests.ts` | the loop under snapshots and standby copies, and their requests to nodes |
  * | `volume-backups.ts` | backs up volumes and checks their repositories on their schedule |
  * | `restic-repositories.ts`, `backup-command.ts` | find a restic repository and its password, and the task for a command |
  * | `backup-requests.ts` | asks nodes to run these |
@@ -38,3 +39,4 @@ export { observeVolumes } from './volume-metrics.ts';
 export { VolumeMover } from './volume-mover.ts';
 export { snapshotSchedule } from './snapshot-schedule.ts';
 export { StandbyLoop } from './standby-loop.ts';
+export { MirrorLoop } from './mirror/mirror-loop.ts';

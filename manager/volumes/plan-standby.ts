@@ -28,7 +28,7 @@ export interface StandbyFacts {
 
 const isReady = (node: Node): boolean => node.status?.state === NodeState.READY;
 
-const zoneOf = (node: Node | undefined): string | undefined =>
+export const zoneOf = (node: Node | undefined): string | undefined =>
   node?.spec?.labels['zone'] ?? node?.spec?.labels['topology.kubernetes.io/zone'];
 
 /** Why the node cannot have the group's standby copies; undefined if it can. */
@@ -53,7 +53,7 @@ function obstacleOn(node: Node, group: readonly Volume[], facts: StandbyFacts): 
 }
 
 /** A node that is paused, short of something or away for a moment keeps its standby copies. */
-const asActive = (node: Node): Node => ({
+export const asActive = (node: Node): Node => ({
   ...node,
   spec: node.spec && { ...node.spec, availability: Availability.ACTIVE },
   status: node.status && { ...node.status, state: NodeState.READY },
@@ -85,6 +85,7 @@ export function chooseTarget(group: readonly Volume[], facts: StandbyFacts): Tar
   const rank = (node: Node): readonly number[] => [
     Number(group.some(({ standby }) => standby?.targetId === node.id)),
     Number(group.some((volume) => standbyCopy(volume, node) !== undefined)),
+    Number(group.every(({ mirror }) => mirror?.secondaryId !== node.id)),
     Number(zoneOf(node) !== zoneOf(home)),
     (node.description?.volumeReport?.freeBytes ?? 0) - facts.pendingBytes(node),
   ];

@@ -10,16 +10,21 @@
 import type { Ms } from '#lib';
 import {
   Availability,
+  MirrorPhase,
   NodeState,
   PressureKind,
   VolumeMove,
   VolumeMovePhase,
+  VolumeOperationKind,
   isMissing,
   isPresent,
+  mirrorCopy,
+  wantsTwoCopies,
 } from '#proto';
 import type { FailedMove, Node, Volume, VolumeCopy, VolumeOperation } from '#proto';
 import { findSuccessor, searchData } from './find-data.ts';
 import type { FoundCopy } from './find-data.ts';
+import { findMirror } from './mirror/find-mirror.ts';
 import {
   beginDiskChange,
   diskDueMs,
@@ -36,6 +41,7 @@ import {
   failMove,
   giveUpData,
   releaseData,
+  resumeMirror,
   startEmpty,
   withoutCopy,
 } from './volume-changes.ts';
@@ -103,7 +109,11 @@ export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
   if (volume.search !== undefined) return planSearch(volume, volume.search.startedAtMs, facts);
   // The state has lost changes, as with --force-new-cluster on a manager that was behind.
   if (facts.lastUsed !== undefined && facts.lastUsed.epoch > volume.epoch)
-    return write(adoptCopy(volume, facts.lastUsed.node.id, facts.nodes, facts.nowMs));
+    return write(
+      mirrorCopy(volume, facts.lastUsed.node) === undefined
+        ? adoptCopy(volume, facts.lastUsed.node.id, facts.nodes, facts.nowMs)
+        : { ...volume, search: { startedAtMs: facts.nowMs, formerManagers: [] } },
+    );
   const gone = volume.oldCopies.find(({ nodeId }) => facts.node(nodeId) === undefined);
   if (gone !== undefined) return write(withoutCopy(volume, gone));
   if (isMountedAnywhere(volume) || volume.nodeId === '') return none;
@@ -127,6 +137,7 @@ export function planVolume(volume: Volume, facts: VolumeFacts): VolumeStep {
 }
 
 function planOperation(volume: Volume, operation: VolumeOperation, facts: VolumeFacts): VolumeStep {
+  if (operation.kind === VolumeOperationKind.MIRROR) return none;
   if (isWithdrawn(volume)) return write(endOperation(volume));
   const isWaiting = operation.isStopping && (facts.userCount > 0 || facts.isStackRunning);
   return isWaiting ? none : { kind: 'operate', operation };
@@ -156,7 +167,12 @@ function planRemoval(volume: Volume, facts: VolumeFacts): VolumeStep {
 /** After a cluster restore. A service that accepts an empty volume does not wait for ever. */
 function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): VolumeStep {
   const { nodes } = facts;
-  const { newest, isCertain } = searchData(volume, nodes);
+  const { newest, isCertain, silent } = searchData(volume, nodes);
+  const found = findMirror(volume, nodes);
+  if (found.kind !== 'none')
+    return found.kind === 'found' && silent.length === 0
+      ? write(resumeMirror(volume, found, nodes))
+      : none;
   const isOver = facts.emptyAcceptedAtMs < Infinity && facts.nowMs >= startedAtMs + searchDelayMs;
   if (newest !== undefined)
     return isCertain || isOver
@@ -169,7 +185,9 @@ function planSearch(volume: Volume, startedAtMs: Ms, facts: VolumeFacts): Volume
 /** The volume waits for its node, unless a service prefers the standby copy, or to start empty. */
 function planLost(volume: Volume, source: Node | undefined, facts: VolumeFacts): VolumeStep {
   const { nodes } = facts;
-  const successor = findSuccessor(volume, source, nodes);
+  // Otherwise the other copy may have writes that this one lacks.
+  const isOnlyCopy = (volume.mirror?.phase ?? MirrorPhase.ALONE) === MirrorPhase.ALONE;
+  const successor = isOnlyCopy ? findSuccessor(volume, source, nodes) : undefined;
   if (successor !== undefined) return write(adoptCopy(volume, successor.id, nodes, facts.nowMs));
   // A clone would hold a snapshot of its original for ever.
   if (source === undefined && volume.operation !== undefined)
@@ -213,6 +231,8 @@ function planMove(volume: Volume, source: Node, facts: VolumeFacts): VolumeStep 
   const obstacle = obstacleOf(move, facts);
   if (obstacle !== undefined) return write(failMove(volume, obstacle, facts.nowMs, false));
   if (!isReady(facts.node(move.nodeId))) return none;
+  // The target becomes the secondary, and then the primary.
+  if (volume.mirror !== undefined) return none;
   // Otherwise the node would set it aside, and keep it.
   const leftover = volume.oldCopies.find(({ nodeId, isKept }) => nodeId === move.nodeId && !isKept);
   if (leftover !== undefined) return removeLeftover(volume, leftover, facts);
@@ -245,14 +265,17 @@ function chooseTarget(volume: Volume, facts: VolumeFacts): string | undefined {
       if (userCount === 0) return nowMs < atMs + targetPauseMs;
       return stopCount >= stopsMax || nowMs < atMs + targetPauseMs * (1 + stopCount ** 2);
     });
-  // A move to the standby copy has next to nothing to send.
-  const isStandby = (id: string): number => Number(id === volume.standby?.nodeId);
+  // A move to the second copy has nothing to send, and one to the standby copy next to nothing.
+  const nearness = (id: string): number =>
+    id === volume.mirror?.secondaryId ? 2 : Number(id === volume.standby?.nodeId);
   return facts
     .targets()
-    .toSorted((a, b) => isStandby(b) - isStandby(a))
+    .toSorted((a, b) => nearness(b) - nearness(a))
     .find((id) => {
       const node = facts.node(id);
       if (node === undefined || !isReady(node) || !isTaking(node, facts)) return false;
+      if (wantsTwoCopies(volume) && node.description?.volumeReport?.canMirror !== true)
+        return false;
       return !isPaused(id) && !endangersKept(volume, node);
     });
 }

@@ -79,7 +79,13 @@ export function specOfClone(
   labels: VolumeSpec['labels'],
 ): Partial<VolumeSpec> {
   const skipsDeploymentSnapshots = spec?.storage?.skipsDeploymentSnapshots === true;
-  const none = { snapshotPeriodMs: 0, snapshotKeep: 0, standbyPeriodMs: 0, resetFields: [] };
+  const none = {
+    snapshotPeriodMs: 0,
+    snapshotKeep: 0,
+    standbyPeriodMs: 0,
+    resetFields: [],
+    copies: 0,
+  };
   const storage = disk && { ...disk, ...none, skipsDeploymentSnapshots };
   return { name, labels, isShared: spec?.isShared === true, storage };
 }

@@ -6,9 +6,15 @@
  */
 import type { Ms } from '#lib';
 import { CopyPhase, FailedMove, NodeState, VolumeCopy, VolumeMovePhase } from '#proto';
-import { VolumeOperation, VolumeOperationKind } from '#proto';
+import {
+  VolumeMirror,
+  VolumeOperation,
+  VolumeOperationKind,
+  mirrorCopy,
+  wantsTwoCopies,
+} from '#proto';
 import { diskOf, hasSnapshots, heldCopy, isMissing, standbyCopy } from '#proto';
-import type { HeldCopy, Node, Volume, VolumeMove, VolumeSpec } from '#proto';
+import type { HeldCopy, Node, Volume, VolumeDisk, VolumeMove, VolumeSpec } from '#proto';
 import { isLeaving } from '../tasks/volume-location.ts';
 
 /** How long the source's copy stays after a move, unless its disk is short. */
@@ -41,7 +47,13 @@ export function withoutCopy(volume: Volume, copy: VolumeCopy): Volume {
 function withData(volume: Volume, nodeId: string, epoch: number): Volume {
   // What a leftover's node had is set aside there, or is the data now.
   const oldCopies = volume.oldCopies.filter((copy) => copy.isKept || copy.nodeId !== nodeId);
-  const settled = { move: undefined, search: undefined, failedMoves: [], isFresh: false };
+  const settled = {
+    move: undefined,
+    search: undefined,
+    failedMoves: [],
+    isFresh: false,
+    mirror: undefined,
+  };
   const { operation } = volume;
   const error = "the volume's data was replaced in the meantime";
   const failedOperation = operation && { ...operation, error, failedAtMs: operation.startedAtMs };
@@ -76,7 +88,11 @@ function keepCopies(volume: Volume, nowMs: Ms): Volume {
 /** An epoch above that of every copy. */
 function unusedEpoch(volume: Volume, nodes: readonly Node[]): number {
   const held = nodes.map((node) =>
-    Math.max(heldCopy(volume, node)?.epoch ?? 0, standbyCopy(volume, node)?.epoch ?? 0),
+    Math.max(
+      heldCopy(volume, node)?.epoch ?? 0,
+      standbyCopy(volume, node)?.epoch ?? 0,
+      mirrorCopy(volume, node)?.mirror?.sinceEpoch ?? 0,
+    ),
   );
   const highest = Math.max(volume.epoch, ...held);
   if (volume.search === undefined) return highest + 2;
@@ -89,7 +105,52 @@ function unusedEpoch(volume: Volume, nodes: readonly Node[]): number {
 /** The node creates an empty folder for the volume's next task. Without a node, that task chooses one. */
 export function startEmpty(volume: Volume, nodeId: string): Volume {
   const disk = nodeId === '' ? undefined : diskOf(volume.spec?.storage);
-  return { ...withData(volume, nodeId, volume.epoch + 1), isFresh: nodeId !== '', disk };
+  const epoch = volume.epoch + 1;
+  const mirror =
+    disk && wantsTwoCopies(volume)
+      ? newMirror(epoch, disk, { isBlank: true, isHeld: true })
+      : undefined;
+  return { ...withData(volume, nodeId, epoch), isFresh: nodeId !== '', disk, mirror };
+}
+
+/** `sinceEpoch`: an epoch of the volume that no other mirror has had. */
+export const newMirror = (
+  sinceEpoch: number,
+  { sizeBytes }: VolumeDisk,
+  fields: Partial<VolumeMirror> = {},
+): VolumeMirror => VolumeMirror.create({ sinceEpoch, epoch: 1, sizeBytes, ...fields });
+
+/** The node's copy of a mirror becomes the volume's data, although it may lack writes. The other one is kept. */
+export function adoptMirrorCopy(
+  volume: Volume,
+  node: Node,
+  nodes: readonly Node[],
+  nowMs: Ms,
+): Volume {
+  const { mirror: held, disk: file } = mirrorCopy(volume, node) ?? {};
+  const epoch = unusedEpoch(volume, nodes);
+  const filesystem = (volume.disk ?? diskOf(volume.spec?.storage))?.filesystem ?? 'btrfs';
+  const disk = volume.disk ?? { sizeBytes: file?.sizeBytes ?? 0, filesystem };
+  const before = keepCopies(volume, nowMs);
+  const oldCopies = before.oldCopies.filter(({ nodeId }) => nodeId !== node.id);
+  const mirror = newMirror(epoch, file ?? disk, { adoptedEpoch: held?.sinceEpoch ?? 0 });
+  return { ...withData({ ...before, oldCopies }, node.id, epoch), disk, mirror };
+}
+
+/** After a search: the volume goes on with the mirror that the nodes have. No write is lost, so no copy is kept. */
+export function resumeMirror(
+  volume: Volume,
+  { nodeId, mirror }: { readonly nodeId: string; readonly mirror: VolumeMirror },
+  nodes: readonly Node[],
+): Volume {
+  const held = heldCopy(
+    volume,
+    nodes.find(({ id }) => id === nodeId),
+  );
+  const next = withData(volume, nodeId, unusedEpoch(volume, nodes));
+  const isSame = nodeId === volume.nodeId && (held?.epoch ?? 0) <= volume.epoch;
+  const sinceEpoch = isSame ? volume.sinceEpoch : (held?.epoch ?? next.epoch);
+  return { ...next, sinceEpoch, disk: held?.disk ?? volume.disk, mirror };
 }
 
 /** The data is lost, and the next task gets an empty volume. */
@@ -117,7 +178,8 @@ export function restoredVolume(
   // On btrfs the files are replaced within the disk. Otherwise a new one is made.
   const isSameDisk = isInPlace && !volume.isFresh && hasSnapshots(volume);
   const disk = isSameDisk ? volume.disk : (diskOf(volume.spec?.storage) ?? volume.disk);
-  return { ...withData(before, node.id, unusedEpoch(volume, nodes)), disk };
+  const mirror = isSameDisk ? volume.mirror : undefined;
+  return { ...withData(before, node.id, unusedEpoch(volume, nodes)), disk, mirror };
 }
 
 /** The node's standby copy becomes the volume's data, which lacks the last writes. All other copies are kept. */
@@ -247,11 +309,18 @@ export function releaseData(volume: Volume, nodes: readonly Node[]): Volume {
     nodeId,
     move?.nodeId ?? '',
     volume.standby?.targetId ?? '',
+    volume.mirror?.secondaryId ?? '',
     ...volume.oldCopies.map((copy) => copy.nodeId),
     ...reported,
   ];
   const epoch = unusedEpoch(volume, nodes);
   const oldCopies = withCopies([], ...[...new Set(ids)].map((id) => ({ nodeId: id, epoch })));
-  const ended = { move: undefined, search: undefined, operation: undefined, standby: undefined };
+  const ended = {
+    move: undefined,
+    search: undefined,
+    operation: undefined,
+    standby: undefined,
+    mirror: undefined,
+  };
   return { ...volume, ...ended, nodeId: '', oldCopies };
 }
