@@ -15,6 +15,8 @@ export interface StorageOptions {
   readonly snapshotKeep?: string | undefined;
   readonly deploymentSnapshots?: boolean | undefined;
   readonly standbyEvery?: string | undefined;
+  readonly copies?: string | undefined;
+  readonly compareEvery?: string | undefined;
 }
 
 export const snapshotKeepDefault = 24;
@@ -32,12 +34,15 @@ export function volumeStorage(
   const { size, filesystem, snapshotEvery, snapshotKeep, deploymentSnapshots, standbyEvery } =
     options;
   const others = [filesystem, snapshotEvery, snapshotKeep, deploymentSnapshots, standbyEvery];
-  const isAlone = others.every((value) => value === undefined || value === 'none');
+  const { copies, compareEvery } = options;
+  const isAlone =
+    [...others, compareEvery].every((value) => value === undefined || value === 'none') &&
+    (copies ?? '1') === '1';
   if (size === 'none' && isAlone) return undefined;
   if (size === undefined && present === undefined) {
     if (isAlone) return undefined;
     throw new UsageError(
-      `a file system, snapshots and standby copies need a volume with a size: add ${nameOf('size')}, such as 10G`,
+      `a file system, snapshots and copies need a volume with a size: add ${nameOf('size')}, such as 10G`,
     );
   }
   const periodOf = (name: string, text: string): number => {
@@ -57,6 +62,8 @@ export function volumeStorage(
   next.snapshotKeep = next.snapshotPeriodMs === 0 ? 0 : next.snapshotKeep || snapshotKeepDefault;
   if (deploymentSnapshots !== undefined) next.skipsDeploymentSnapshots = !deploymentSnapshots;
   if (standbyEvery !== undefined) next.standbyPeriodMs = periodOf('standby-every', standbyEvery);
+  if (copies !== undefined) next.copies = parseInteger(nameOf('copies'), copies, 1, 2);
+  if (compareEvery !== undefined) next.comparePeriodMs = periodOf('compare-every', compareEvery);
   return next;
 }
 
@@ -68,6 +75,8 @@ export const storageFields: readonly string[] = [
   'snapshot-keep',
   'deployment-snapshots',
   'standby-every',
+  'copies',
+  'compare-every',
 ];
 
 /**
@@ -78,11 +87,27 @@ export function storageInFile(
   textOf: (field: string) => string | undefined,
   nameOf: NameOf,
 ): VolumeStorage | undefined {
-  const [size, filesystem, snapshotEvery, snapshotKeep, snapshots, standbyEvery] =
-    storageFields.map((field) => textOf(field) || undefined);
+  const [
+    size,
+    filesystem,
+    snapshotEvery,
+    snapshotKeep,
+    snapshots,
+    standbyEvery,
+    copies,
+    compareEvery,
+  ] = storageFields.map((field) => textOf(field) || undefined);
   const deploymentSnapshots =
     snapshots === undefined ? undefined : parseBoolean(nameOf('deployment-snapshots'), snapshots);
-  const options = { size, filesystem, snapshotEvery, snapshotKeep, standbyEvery };
+  const options = {
+    size,
+    filesystem,
+    snapshotEvery,
+    snapshotKeep,
+    standbyEvery,
+    copies,
+    compareEvery,
+  };
   const storage = volumeStorage({ ...options, deploymentSnapshots }, undefined, nameOf);
   const resetFields = [
     ...(snapshotEvery === 'none' ? ['snapshot-every'] : []),
@@ -102,6 +127,7 @@ export function fieldsOfStorage(
 ): Readonly<Record<string, string>> {
   if (storage === undefined) return {};
   const { sizeBytes, filesystem, snapshotPeriodMs, snapshotKeep, standbyPeriodMs } = storage;
+  const { copies, comparePeriodMs } = storage;
   return {
     size: sizeBytes % 2 ** 30 === 0 ? `${sizeBytes / 2 ** 30}G` : `${sizeBytes / 2 ** 20}M`,
     ...(filesystem !== '' && { filesystem }),
@@ -111,5 +137,9 @@ export function fieldsOfStorage(
     }),
     ...(storage.skipsDeploymentSnapshots && { 'deployment-snapshots': 'false' }),
     ...(standbyPeriodMs > 0 && { 'standby-every': shortDuration(standbyPeriodMs) }),
+    ...(copies > 0 && { copies: String(copies) }),
+    ...(comparePeriodMs !== undefined && {
+      'compare-every': comparePeriodMs === 0 ? 'none' : shortDuration(comparePeriodMs),
+    }),
   };
 }

@@ -19,5 +19,7 @@ export function addStorageFlags(command: Command, size: string): void {
     .option(
       '--standby-every <duration>',
       'keep a copy on another node, and update it this often, e.g. 10s',
-    );
+    )
+    .option('--copies <n>', '1, or 2 to have every synced write on a second node, which takes over')
+    .option('--compare-every <duration>', 'time between comparisons of two copies (default 168h)');
 }

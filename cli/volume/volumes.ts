@@ -1,5 +1,13 @@
 import { humanMemory } from '#lib';
-import { Volume, VolumeMovePhase, diskOf, isMissing, toFields, toJson } from '#proto';
+import {
+  Volume,
+  VolumeMovePhase,
+  diskOf,
+  isMissing,
+  toFields,
+  toJson,
+  wantsTwoCopies,
+} from '#proto';
 import type { Node } from '#proto';
 import type { Connection } from '#client/connection';
 import { listNodes } from '#client/lists';
@@ -72,7 +80,7 @@ export async function backupWarnings(
   return sameNodeWarning(volume, (id) => hostnames.get(id) ?? id);
 }
 
-/** What keeps a volume with a size from getting a node, or its standby copy. */
+/** What keeps a volume with a size from getting a node, or a copy on another one. */
 export async function storageWarnings(
   connection: Connection,
   volume: Volume | undefined,
@@ -82,15 +90,19 @@ export async function storageWarnings(
   const { sizeBytes, filesystem } = diskOf(storage);
   const others = (await listNodes(connection)).filter(({ id }) => id !== volume.nodeId);
   const reports = others.flatMap(({ description }) => description?.volumeReport ?? []);
-  const able = reports.filter(({ filesystems }) => filesystems.includes(filesystem));
+  const isMirrored = wantsTwoCopies(volume);
+  const able = reports.filter(
+    ({ filesystems, canMirror }) => filesystems.includes(filesystem) && (canMirror || !isMirrored),
+  );
   const roomy = able.filter(({ freeBytes }) => freeBytes >= sizeBytes).length;
   const needsHome = volume.nodeId === '';
   const needsStandby = storage.standbyPeriodMs > 0 && !volume.standby?.nodeId;
-  if (roomy >= Number(needsHome) + Number(needsStandby)) return [];
+  const needsSecond = isMirrored && !volume.mirror?.secondaryId;
+  if (roomy >= Number(needsHome) + Number(needsStandby || needsSecond)) return [];
   const unsupported = reports.find((one) => one.unsupported[filesystem])?.unsupported[filesystem];
   const why = able.length === 0 && unsupported !== undefined ? `: ${unsupported}` : '';
-  const room = `has ${filesystem} and ${humanMemory(sizeBytes)} to spare${why}`;
+  const room = `has ${filesystem}${isMirrored ? ', DRBD' : ''} and ${humanMemory(sizeBytes)} to spare${why}`;
   return needsHome && roomy === 0
     ? [`tasks that mount the volume will wait, because no node ${room}`]
-    : [`the volume gets no standby copy until a second node ${room}`];
+    : [`the volume gets no ${needsSecond ? 'second' : 'standby'} copy until a second node ${room}`];
 }

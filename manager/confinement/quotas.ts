@@ -45,9 +45,10 @@ function tasksOf(tx: ReadTransaction, service: Service): number {
 
 const diskBytes = 'reserved bytes of disk';
 
-/** A standby copy takes as much again. */
+/** A second copy and a standby copy each take as much again. */
 const bytesOf = (storage: VolumeStorage | undefined, sizeBytesMin = 0): number =>
-  Math.max(storage?.sizeBytes ?? 0, sizeBytesMin) * (storage?.standbyPeriodMs ? 2 : 1);
+  Math.max(storage?.sizeBytes ?? 0, sizeBytesMin) *
+  ((storage?.copies || 1) + (storage?.standbyPeriodMs ? 1 : 0));
 
 const volumeBytes = ({ spec, disk }: Volume): number => bytesOf(spec?.storage, disk?.sizeBytes);
 

@@ -43,6 +43,7 @@ import { isJobSpec, isUnscheduledJob } from '../tasks/job-config.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 import { withRestoredCommand } from '../volumes/backup-command.ts';
+import { requireCopies } from '../volumes/require-copies.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
 import { isRepeated, isSameManifest, joinNamespace, requireOwnNames } from './namespaces.ts';
 import { deployedStorage, mergedStorage } from './stack-disks.ts';
@@ -183,6 +184,7 @@ class StackWriter {
     const next = volumeAfter(this.#tx, present, { ...spec, backup, isShared, storage });
     if (isSame(next.spec, present.spec)) return UNCHANGED;
     const isRollback = this.#content.rollback !== undefined;
+    if (!isRollback) requireCopies(this.#tx, spec.name, storage, present);
     this.#tx.update('volume', isRollback ? withRestoredCommand(present, next) : next);
     return UPDATED;
   }

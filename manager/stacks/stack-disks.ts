@@ -52,6 +52,11 @@ export function mergedStorage(
     snapshotKeep,
     skipsDeploymentSnapshots,
     standbyPeriodMs: sourceOf('standby-every', 'standbyPeriodMs').standbyPeriodMs,
+    copies: (next.copies || deployed?.copies ? next : present).copies,
+    comparePeriodMs: ((next.comparePeriodMs ?? deployed?.comparePeriodMs) === undefined
+      ? present
+      : next
+    ).comparePeriodMs,
   });
 }
 

@@ -9,6 +9,7 @@ import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { backupKey, objectStoreOf } from './object-store.ts';
 import { diskObstacle, missingDisk } from './plan-operation.ts';
+import { requireCopies } from './require-copies.ts';
 import { passwordOf, recordsAfter } from './restic-repositories.ts';
 import { withPresentDisk } from './volume-changes.ts';
 import {
@@ -52,6 +53,7 @@ export function storeVolume(tx: WriteTransaction, id: string, spec: VolumeSpec):
       `the cluster can have at most ${limits.volumesMax} volumes: remove unused ones with 'tsctl volume prune'`,
     );
   requireNoLocalVolume(tx, spec.name);
+  requireCopies(tx, spec.name, spec.storage);
   tx.create('volume', Volume.create({ id, spec: withBackupNode(tx, spec) }));
 }
 
@@ -107,6 +109,7 @@ export function updateVolume(
       'UNIMPLEMENTED',
       `volume ${spec.name} has ${humanMemory(disk.sizeBytes)}, and cannot shrink: restore a backup of it into a smaller volume`,
     );
+  requireCopies(tx, spec.name, spec.storage, volume);
   const next = volumeAfter(tx, volume, spec);
   const [wanted, node] = [missingDisk(next), tx.get('node', nodeId)];
   const neededBytes = (wanted?.sizeBytes ?? 0) - (disk?.sizeBytes ?? 0);

@@ -92,6 +92,7 @@ export const sizeBytesMin = 256 * 2 ** 20;
 const sizeBytesMax = 2 ** 44 - 2 ** 20;
 const snapshotPeriodMsMin = 60_000;
 const standbyPeriodMsMin = 1_000;
+const comparePeriodMsMin = 60_000;
 
 export function validateStorage(field: string, storage: VolumeStorage): void {
   const { sizeBytes, filesystem, snapshotPeriodMs, snapshotKeep, standbyPeriodMs } = storage;
@@ -117,6 +118,10 @@ export function validateStorage(field: string, storage: VolumeStorage): void {
   }
   if (standbyPeriodMs !== 0)
     requireDuration(field, '--standby-every', standbyPeriodMs, standbyPeriodMsMin, durationMsMax);
+  const { copies, comparePeriodMs = 0 } = storage;
+  if (copies !== 0) requireRange(field, '--copies', copies, 1, 2);
+  if (comparePeriodMs !== 0)
+    requireDuration(field, '--compare-every', comparePeriodMs, comparePeriodMsMin, durationMsMax);
 }
 
 /** The same as a UsageError, with the names that the settings have in a file. */

@@ -2,10 +2,12 @@ import { ClusterError, UsageError, hasCode } from '#lib';
 import { ControlService, NodeState, Volume, VolumeSpec, isMissing } from '#proto';
 import type { Connection } from '#client/connection';
 import { listNodes, nameOf } from '#client/lists';
+import { restartsForCopy } from '#spec/mirror-text';
 import { volumeStorage } from '#spec/volume-storage';
 import type { StorageOptions } from '#spec/volume-storage';
 import { warner } from '../../cli.ts';
 import type { Cli } from '../../cli.ts';
+import { awaitCopies } from '../../volume/await-copies.ts';
 import { followVolume, inBackground } from '../../volume/follow-volume.ts';
 import { addStorageFlags } from '../../volume/storage-flags.ts';
 import { backupWarnings, storageWarnings } from '../../volume/volumes.ts';
@@ -28,7 +30,8 @@ export const command: CommandModule = {
     command
       .description(
         '--size grows a volume while it is in use. A folder is copied into a file system of that size, and its tasks ' +
-          "restart once. Use 'none' with --backup-every, --snapshot-every or --standby-every to stop these. " +
+          'restart once. So do those of a volume with one copy that gets a second one. ' +
+          "Use 'none' with --backup-every, --snapshot-every, --standby-every or --compare-every to stop these. " +
           'Existing backups and snapshots are kept, and the standby copy is deleted.',
       )
       .argument('<VOLUME>', 'name or ID of the volume')
@@ -44,7 +47,7 @@ export const command: CommandModule = {
       );
     addStorageFlags(command, 'grow the volume to this size, or give a folder one, e.g. 20G');
     addBackupFlags(command);
-    command.option('-d, --detach', 'exit immediately instead of waiting for the new size');
+    command.option('-d, --detach', 'exit immediately instead of waiting for the new size or copy');
     addExamples(command, [
       'tsctl volume update --backup-every 24h --backup-to host1:/srv/backups db',
       'tsctl volume update --backup-format restic --backup-password-secret key db',
@@ -52,6 +55,7 @@ export const command: CommandModule = {
       'tsctl volume update --backup-every none db',
       'tsctl volume update --size 40G db',
       'tsctl volume update --standby-every 10s db',
+      'tsctl volume update --copies 2 db',
       'tsctl volume update --shared uploads',
     ]);
     command.action(async (ref: string, options: Options) => {
@@ -59,8 +63,12 @@ export const command: CommandModule = {
       const volume = await update(connection, ref, options);
       (await backupWarnings(connection, volume)).forEach(warner(cli));
       (await storageWarnings(connection, volume)).forEach(warner(cli));
+      if (options.copies !== undefined && restartsForCopy(volume))
+        warner(cli)(`tasks that use volume ${nameOf(volume)} restart once for its second copy`);
       if (options.size !== undefined && options.detach !== true)
         await awaitSize(cli, connection, volume);
+      if (options.copies !== undefined && options.detach !== true)
+        await awaitCopies(cli, connection, volume);
       cli.terminal.out(`${ref}\n`);
     });
   },

@@ -47,7 +47,13 @@ const mapValues = (pairs: Labels, change: (value: string, key: string) => string
   Object.fromEntries(Object.entries(pairs).map(([key, value]) => [key, change(value, key)]));
 
 const withoutSchedules = (storage: VolumeStorage | undefined): VolumeStorage | undefined =>
-  storage && { ...storage, snapshotPeriodMs: 0, snapshotKeep: 0, standbyPeriodMs: 0 };
+  storage && {
+    ...storage,
+    snapshotPeriodMs: 0,
+    snapshotKeep: 0,
+    standbyPeriodMs: 0,
+    copies: Math.min(storage.copies, 1),
+  };
 
 class Rewriter {
   readonly warnings = new Set<string>();

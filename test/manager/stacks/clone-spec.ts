@@ -222,8 +222,8 @@ const decided = {
   NetworkSpec: `name labels subnets isIpv6 namespace | driver isInternal isAttachable isEncrypted isIsolated
     mtu`,
   VolumeSpec: 'name labels options backup storage | driver isShared',
-  VolumeStorage: `snapshotPeriodMs snapshotKeep standbyPeriodMs | sizeBytes filesystem
-    skipsDeploymentSnapshots resetFields`,
+  VolumeStorage: `snapshotPeriodMs snapshotKeep standbyPeriodMs copies | sizeBytes filesystem
+    skipsDeploymentSnapshots resetFields comparePeriodMs`,
 } as const;
 
 test('for each field of a spec, it has been decided what it means for a clone', (t) => {
