@@ -82,6 +82,6 @@ export type { GenericResources } from './task/generic-resources.ts';
 export type { TaskView } from './task/task-record.ts';
 export { TaskSockets } from './host/task-sockets-io.ts';
 export { SocketRelay } from './session/socket-relay-io.ts';
-export { checkDisks } from './volumes/sized/disk-check-io.ts';
+export { checkDisks, checkMirrors } from './volumes/sized/disk-check-io.ts';
 export { lazyMirrors } from './volumes/mirror/lazy-mirrors-io.ts';
 export type { MakeMirrors } from './volumes/mirror/lazy-mirrors-io.ts';

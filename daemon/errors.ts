@@ -89,6 +89,8 @@ function dataRisk(nodeId: string, data: NodeData | undefined): string {
   let advice = 'copy what you need from its disk first';
   if (standby !== undefined)
     advice = `bring the volume's node back first, or run 'tsctl volume adopt ${standby}' on a manager`;
+  if (data.lastCopies.length > 0)
+    advice = `see 'tsctl why --volume ${data.lastCopies[0]}' on a manager first`;
   if (data.volumes.length > 0)
     advice = `run 'tsctl node drain --wait ${nodeId}' on a manager first`;
   return `Only this node has ${copies}: ${advice}`;

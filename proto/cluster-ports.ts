@@ -15,7 +15,7 @@ export type ClusterRole = 'manager' | 'node';
 
 /** One line of the table in docs/firewalls.md. */
 export interface ClusterPort {
-  readonly name: 'control' | 'overlay' | 'encrypted-overlay';
+  readonly name: 'control' | 'overlay' | 'encrypted-overlay' | 'volumes';
   readonly protocol: 'tcp' | 'udp';
   readonly ports: readonly number[];
   /** The senders. `node`: all hosts of the cluster, including managers. */
@@ -32,6 +32,16 @@ export interface ClusterPortOptions {
   /** Whether a network with `--opt encrypted` is in use; default true. */
   readonly hasEncrypted?: boolean;
 }
+
+/** Needed only between the two nodes that have the copies of a volume. */
+export const volumePort: ClusterPort = {
+  name: 'volumes',
+  protocol: 'udp',
+  ports: [volumeTunnelPort],
+  from: 'node',
+  to: 'node',
+  purpose: 'volumes with two copies (WireGuard)',
+};
 
 /** The required ports, with the configured numbers if they differ from the defaults. */
 export function clusterPorts({

@@ -1,7 +1,13 @@
 /** The cluster volumes that a task mounts. Their names may be templates, e.g. `data-{{.Task.Slot}}`. */
-import { CopyPhase, MirrorPhase, MountKind, NodeState, VolumeOperationKind } from './gen/tessera.ts';
+import {
+  CopyPhase,
+  MirrorPhase,
+  MountKind,
+  NodeState,
+  VolumeOperationKind,
+} from './gen/tessera.ts';
 import type { HeldCopy, Mount, Node, TaskSpec, Volume } from './gen/tessera.ts';
-import type { VolumeDisk, VolumeStorage } from './gen/tessera.ts';
+import type { VolumeDisk, VolumeMirror, VolumeStorage } from './gen/tessera.ts';
 
 const none: readonly Mount[] = [];
 const besideData: ReadonlySet<CopyPhase> = new Set([
@@ -52,6 +58,10 @@ export function hasTwoCopies({ mirror }: Volume): boolean {
   return mirror.primaryAttachment !== '' && mirror.secondaryAttachment !== '';
 }
 
+/** Whether the primary's copy has lost its proof of being current. */
+export const maySecondaryBeNewer = ({ phase, primaryAttachment }: VolumeMirror): boolean =>
+  phase !== MirrorPhase.ALONE && phase !== MirrorPhase.ARMING && primaryAttachment === '';
+
 /** The snapshots of the volume that the node has received, according to its report. */
 export function standbyCopy({ id }: Volume, node: Node | undefined): HeldCopy | undefined {
   return node?.description?.volumeReport?.copies.find(
@@ -65,6 +75,12 @@ export function diskOf(storage: VolumeStorage | undefined): VolumeDisk | undefin
 export function diskOf(storage: VolumeStorage | undefined): VolumeDisk | undefined {
   return storage && { sizeBytes: storage.sizeBytes, filesystem: storage.filesystem || 'btrfs' };
 }
+
+/** A disk that a node is to make, and whether the node needs DRBD for it. */
+export type NeededDisk = VolumeDisk & { readonly isMirrored?: true };
+
+export const neededDisk = (disk: VolumeDisk, storage: VolumeStorage | undefined): NeededDisk =>
+  storage?.copies === 2 ? { ...disk, isMirrored: true } : disk;
 
 export const hasSnapshots = ({ disk }: { readonly disk?: VolumeDisk | undefined }): boolean =>
   disk?.filesystem === 'btrfs';

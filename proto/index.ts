@@ -8,6 +8,7 @@ export {
   dataPathPortDefault,
   managerPortDefault,
   portText,
+  volumePort,
   volumeTunnelPort,
   wireGuardPorts,
 } from './cluster-ports.ts';
@@ -44,10 +45,13 @@ export {
   isPresent,
   hasTwoCopies,
   mayHaveData,
+  maySecondaryBeNewer,
   mirrorCopy,
+  neededDisk,
   wantsTwoCopies,
   standbyCopy,
 } from './cluster-volumes.ts';
+export type { NeededDisk } from './cluster-volumes.ts';
 export { compactTime, isUserSnapshot, parseSnapshotId, snapshotId } from './snapshots.ts';
 export {
   deploymentSnapshotsKept,

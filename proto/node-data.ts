@@ -21,9 +21,11 @@ function volumesText(names: readonly string[]): string {
 }
 
 /** What only this node has of cluster volumes, e.g. "the data of volume db"; empty = nothing. */
-export function onlyCopiesText({ volumes, keptVolumes, lastStandbys }: NodeData): string {
+export function onlyCopiesText(data: NodeData): string {
+  const { volumes, keptVolumes, lastStandbys, lastCopies } = data;
   const parts: string[] = [];
   if (volumes.length > 0) parts.push(`the data of ${volumesText(volumes)}`);
+  if (lastCopies.length > 0) parts.push(`what may be the last copy of ${volumesText(lastCopies)}`);
   if (lastStandbys.length > 0)
     parts.push(`the standby copy of ${volumesText(lastStandbys)}, whose data is not at hand`);
   if (keptVolumes.length > 0)
@@ -33,11 +35,17 @@ export function onlyCopiesText({ volumes, keptVolumes, lastStandbys }: NodeData)
 
 /** For a node that has left the cluster or was removed; one line each. */
 export function leftDataWarnings(data: NodeData, host: string): readonly string[] {
-  const { localVolumes, standbys } = data;
+  const { localVolumes, standbys, secondCopies } = data;
+  const volumes = data.volumes.filter((name) => !secondCopies.includes(name));
   const local = localVolumes.length === 0 ? '' : `the data of local ${volumesText(localVolumes)}`;
-  const lost = [onlyCopiesText(data), local]
+  const lost = [onlyCopiesText({ ...data, volumes }), local]
     .filter((text) => text !== '')
     .map((text) => `${text} is no longer in the cluster: it was only on ${host}`);
   const standby = `the standby copy of ${volumesText(standbys)} was on ${host}: see 'tsctl volume ls' for the new one`;
-  return standbys.length === 0 ? lost : [...lost, standby];
+  const second = `one of the two copies of ${volumesText(secondCopies)} was on ${host}: see 'tsctl volume ls' for the new one`;
+  return [
+    ...lost,
+    ...(standbys.length > 0 ? [standby] : []),
+    ...(secondCopies.length > 0 ? [second] : []),
+  ];
 }

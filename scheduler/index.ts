@@ -78,6 +78,7 @@ export {
   unreachableDeadlineMs,
   unreachableTaintKey,
 } from './filters/unreachable-taint.ts';
+export { fitBeside } from './view/resources.ts';
 export { VolumeIndex } from './view/volume-index.ts';
 export type { SpaceClaim, VolumeLocation } from './view/volume-index.ts';
 export type { DisruptionBudget, PreemptionCandidate } from './preemption/victims.ts';

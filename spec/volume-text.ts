@@ -4,6 +4,21 @@ import type { Ms } from '#lib';
 import { VolumeOperationKind, diskOf, heldCopy } from '#proto';
 import type { Node, Volume } from '#proto';
 
+export interface Trouble {
+  readonly isCritical: boolean;
+  readonly summary: string;
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+export interface VolumeContext {
+  readonly nowMs: Ms;
+  readonly node: (id: string) => Node | undefined;
+}
+
+export const hostOf = ({ node }: VolumeContext, id: string): string =>
+  node(id)?.description?.hostname || id;
+
 export const operationStates: Readonly<Record<VolumeOperationKind, string>> = {
   [VolumeOperationKind.GROW]: 'is growing',
   [VolumeOperationKind.CONVERT]: 'is getting a file system of its own',

@@ -7,23 +7,17 @@ import type { Node, Volume, VolumeOperation } from '#proto';
 import {
   ageText,
   failoverText,
+  hostOf,
   idleRecordMs,
   operationNames,
   usageOf,
   usageText,
 } from './volume-text.ts';
+import type { Trouble, VolumeContext } from './volume-text.ts';
+import { differenceTrouble, mirrorAdoptionText } from './mirror-troubles.ts';
+import { oneCopyTrouble, takeoverText, takeoverTrouble } from './mirror-troubles.ts';
 
-export interface Trouble {
-  readonly isCritical: boolean;
-  readonly summary: string;
-  readonly cause: string;
-  readonly remedy: string;
-}
-
-export interface VolumeContext {
-  readonly nowMs: Ms;
-  readonly node: (id: string) => Node | undefined;
-}
+export type { Trouble, VolumeContext };
 
 /** Above the 85 % at which a node deletes its own snapshots. */
 export const nearlyFullShare = 0.9;
@@ -39,8 +33,6 @@ const updateSlackMs: Ms = 30_000;
 const firstCopyBytesPerHour = 10 * 2 ** 30;
 
 const nameOf = ({ spec, id }: Volume): string => spec?.name ?? id;
-const hostOf = ({ node }: VolumeContext, id: string): string =>
-  node(id)?.description?.hostname || id;
 
 /** As `--size` takes it. */
 const sizeFlag = (bytes: number): string =>
@@ -234,8 +226,14 @@ export function isDataAway(volume: Volume, context: VolumeContext): boolean {
   return volume.nodeId !== '' && (isGone || isMissing(volume, node));
 }
 
-/** For a volume whose data is away: how to use its standby copy; undefined if that is not possible. */
+/** For a volume whose data is away: how to use its other copies; undefined if that is not possible, or not needed. */
 export function adoptionText(volume: Volume, context: VolumeContext): string | undefined {
+  if (takeoverText(volume, context) !== undefined) return undefined;
+  const ways = [mirrorAdoptionText(volume, context), standbyAdoptionText(volume, context)];
+  return ways.filter(Boolean).join(', ') || undefined;
+}
+
+function standbyAdoptionText(volume: Volume, context: VolumeContext): string | undefined {
   const { nodeId = '', atMs = 0 } = volume.standby ?? {};
   const node = context.node(nodeId);
   if (node?.status?.state !== NodeState.READY || !standbyCopy(volume, node)?.epoch)
@@ -250,8 +248,15 @@ export function adoptionText(volume: Volume, context: VolumeContext): string | u
 export function troublesOf(volume: Volume, context: VolumeContext): readonly Trouble[] {
   const reported = isDataAway(volume, context)
     ? []
-    : [readOnlyTrouble, spaceTrouble, standbyTrouble, snapshotTrouble];
-  return [...reported, operationTrouble, failoverTrouble]
+    : [
+        readOnlyTrouble,
+        spaceTrouble,
+        standbyTrouble,
+        snapshotTrouble,
+        oneCopyTrouble,
+        takeoverTrouble,
+      ];
+  return [...reported, operationTrouble, failoverTrouble, differenceTrouble]
     .flatMap((find) => find(volume, context) ?? [])
     .toSorted((a, b) => Number(b.isCritical) - Number(a.isCritical));
 }
@@ -263,7 +268,6 @@ export const troubleText = ({ summary, cause, remedy }: Trouble): string =>
 export function roomText({ description }: Node): string {
   const { filesystems = [], freeBytes = 0, unsupported = {} } = description?.volumeReport ?? {};
   const room = `${filesystems.join(', ')}; room for ${humanMemory(freeBytes)}`;
-  return [...(filesystems.length > 0 ? [room] : []), ...new Set(Object.values(unsupported))].join(
-    '; ',
-  );
+  const { drbd: _, ...lacks } = unsupported;
+  return [...(filesystems.length > 0 ? [room] : []), ...new Set(Object.values(lacks))].join('; ');
 }

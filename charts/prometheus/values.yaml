@@ -21,3 +21,5 @@ resources:
 
 # The size of the volume, such as 20G, which also gives it snapshots. Empty = a folder without a limit.
 size: ""
+# 2 keeps a volume with a size on two hosts, so that it survives the loss of one. 0 = the cluster's default.
+copies: 0

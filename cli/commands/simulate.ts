@@ -11,12 +11,14 @@ import { addExamples } from '../flags/shared-flags.ts';
 import { addFormatFlag, formatOf, printValue } from '../output/format.ts';
 import { printableMessage } from '../output/inspect.ts';
 import { locateError } from '../service/flag-spec.ts';
+import { loseEach, lossesText } from '../simulate/lose-each.ts';
 import { describedCluster } from '../simulate/simulation-file.ts';
 import { readInput } from '../files/input-file-io.ts';
 import { renderTable } from '../output/table.ts';
 
 interface Options {
   readonly from?: string;
+  readonly loseEach?: boolean;
   readonly format?: string;
 }
 
@@ -30,6 +32,7 @@ export const command: CommandModule = {
       'Show where tasks would run after nodes are drained, removed, lost or added, or services are ' +
         'scaled. Flags can be repeated and are applied in the order given.',
     );
+    command.option('--lose-each', 'list what the loss of each node alone would stop');
     command.option(
       '--from <file>',
       'simulate a cluster described in a YAML file instead of the live one',
@@ -37,6 +40,7 @@ export const command: CommandModule = {
     addFormatFlag(command, 'table, json');
     addExamples(command, [
       'tsctl simulate --drain host2',
+      'tsctl simulate --lose-each',
       'tsctl simulate --scale web=30 --remove host3',
       '# Lose a zone, then add two nodes to another one',
       'tsctl simulate --lose zone=a --add-nodes 2,cpu=8,memory=16GiB,label=zone=b',
@@ -54,6 +58,15 @@ Example plan.yaml. Services use the long flag names of 'service create' as keys:
     );
     command.action(async (options: Options) => {
       const format = formatOf(options.format, ['table', 'json']);
+      if (options.loseEach === true) {
+        if (steps.length > 0 || options.from !== undefined)
+          throw new UsageError('--lose-each cannot be combined with other steps, or with --from');
+        const losses = await loseEach(await cli.connect(), deadlineMs);
+        cli.terminal.out(
+          format === 'table' ? lossesText(losses) : `${JSON.stringify({ losses })}\n`,
+        );
+        return;
+      }
       if (steps.length === 0 && options.from === undefined)
         throw new UsageError(
           'nothing to simulate: use --drain, --remove, --lose, --add-nodes, --scale or --from',

@@ -1,6 +1,6 @@
 /** What a drain does with data: cluster volumes leave the node, and everything else stays behind. */
 import { hasCode } from '#lib';
-import { NodeState, keepsEarlierData } from '#proto';
+import { NodeState, keepsEarlierData, maySecondaryBeNewer } from '#proto';
 import type { Node, Volume } from '#proto';
 import type { Connection } from '#client/connection';
 import { listTasks, listVolumes, nameOf } from '#client/lists';
@@ -19,6 +19,8 @@ export function clusterVolumes(connection: Connection): Promise<readonly Volume[
 
 /** Why the data is still on the node that is being drained. */
 export function whyVolumeLeft(volume: Volume, node: Node): string {
+  if (isSecondCopyNeeded(volume, node))
+    return `its other copy is not known to be current: see 'tsctl why --volume ${nameOf(volume)}'`;
   if (node.status?.state !== NodeState.READY) return 'the node must be up to send it';
   if ((volume.move?.nodeId ?? '') !== '') return moveText(volume, new Map());
   const failed = volume.failedMoves.at(-1);
@@ -58,6 +60,20 @@ export function standbyLines(volumes: readonly Volume[], node: Node, host: strin
     return `the standby copy of volume ${name} is still on ${host}, and ${next}: see 'tsctl why --volume ${name}'`;
   });
 }
+
+/** A line for each second copy on the node. A drain does not wait for these, since the node may be back soon. */
+export function secondCopyLines(volumes: readonly Volume[], node: Node, host: string): string[] {
+  return volumes
+    .filter(({ mirror, isRemoving }) => mirror?.secondaryId === node.id && !isRemoving)
+    .map(
+      (one) =>
+        `the second copy of volume ${nameOf(one)} is on ${host}, so the volume has one copy while ${host} is off; if the node stays drained for five minutes, another one gets a new copy`,
+    );
+}
+
+/** Whether the node's second copy may have writes that the first lacks, so that the node must stay on. */
+export const isSecondCopyNeeded = ({ mirror, isRemoving }: Volume, node: Node): boolean =>
+  mirror?.secondaryId === node.id && !isRemoving && maySecondaryBeNewer(mirror);
 
 /** A line for each piece of data that does not follow its task. Call it before the drain stops the tasks. */
 export async function stayingData(

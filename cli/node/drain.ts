@@ -8,7 +8,12 @@ import { shortDuration } from '#spec/units';
 import { budgetText, hasZeroBudget, isLeft } from './drain-budgets.ts';
 import { isWanted, serviceOf, budgetAdvice, stateOf } from './drain-budgets.ts';
 import { clusterVolumes, isStandbyLeaving, keptCopyLines } from './drain-volumes.ts';
-import { standbyLines, whyVolumeLeft } from './drain-volumes.ts';
+import {
+  isSecondCopyNeeded,
+  secondCopyLines,
+  standbyLines,
+  whyVolumeLeft,
+} from './drain-volumes.ts';
 import { listNodes, listTasks, taskName, nameOf as volumeName } from '#client/lists';
 import { sortTasks } from '../service/task-list.ts';
 
@@ -125,13 +130,16 @@ export async function followDrain(
       const volumes = await clusterVolumes(connection);
       const found = all.map((one) => ({
         ...one,
-        volumes: volumes.filter((volume) => mayHaveData(volume, one.node)),
+        volumes: volumes.filter(
+          (volume) => mayHaveData(volume, one.node) || isSecondCopyNeeded(volume, one.node),
+        ),
         standbys: volumes.filter((volume) => isStandbyLeaving(volume, one.node)),
       }));
       for (const one of found) report(cli, reported, one);
       kept = all.flatMap(({ node }) => [
         ...keptCopyLines(volumes, node, nameOf(node)),
         ...standbyLines(volumes, node, nameOf(node)),
+        ...secondCopyLines(volumes, node, nameOf(node)),
       ]);
       hasData = found.some((one) => one.volumes.length + one.standbys.length > 0);
       const left = found.filter(

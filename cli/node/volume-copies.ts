@@ -1,10 +1,14 @@
 /** The copies of cluster volumes on a node, for `node inspect --pretty`. */
 import { humanMemory } from '#lib';
-import { CopyPhase } from '#proto';
+import { CopyPhase, hasTwoCopies } from '#proto';
 import type { HeldCopy, Node, Volume } from '#proto';
 import { nameOf } from '#client/lists';
 
 function roleOf({ phase, epoch }: HeldCopy, node: Node, volume: Volume | undefined): string {
+  if (phase === CopyPhase.MIRROR) {
+    if (volume?.mirror?.secondaryId !== node.id) return 'formerly one of two copies';
+    return `its second copy (${hasTwoCopies(volume) ? 'current' : 'not current'})`;
+  }
   if (phase === CopyPhase.STANDBY)
     return epoch === 0 ? 'an incomplete copy from another node' : 'a standby copy';
   if (phase === CopyPhase.RECEIVING) return 'an incomplete copy from another node';
@@ -27,5 +31,11 @@ export function copyLines(node: Node, volumes: readonly Volume[]): readonly stri
     ];
     return `${volume ? nameOf(volume) : 'unknown to the cluster'}: ${parts.filter(Boolean).join(', ')}`;
   };
-  return copies.map(describe).toSorted();
+  // The primary reports its file twice.
+  const isData = ({ volumeId, phase }: HeldCopy): boolean =>
+    phase === CopyPhase.MIRROR && byId.get(volumeId)?.nodeId === node.id;
+  return copies
+    .filter((copy) => !isData(copy))
+    .map(describe)
+    .toSorted();
 }

@@ -79,7 +79,7 @@ function plannedNode(node: Node, target: UpgradeTarget): PlannedNode {
 }
 
 function manualStep(method: UpgradeMethod, file: string): string {
-  const install = `copy the package there, run 'apt install ./${file}'`;
+  const install = `copy the package there, run 'apt install --no-install-recommends ./${file}'`;
   switch (method) {
     case UpgradeMethod.NPM:
       return "run 'npm install' with the new package there, restart tesserad";

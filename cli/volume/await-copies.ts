@@ -6,7 +6,10 @@ import type { Volume } from '#proto';
 import type { Connection } from '#client/connection';
 import { listNodes, nameOf } from '#client/lists';
 import { secondCopyText } from '#spec/mirror-text';
+import { takeoverTrouble } from '#spec/mirror-troubles';
 import { operationText } from '#spec/volume-text';
+import { troubleText } from '#spec/volume-troubles';
+import { warner } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import { followVolume, inBackground } from './follow-volume.ts';
 import { hostnamesIn } from './volumes.ts';
@@ -48,7 +51,8 @@ export async function awaitCopies(cli: Cli, connection: Connection, begun: Volum
   };
   const volume = await followVolume(cli, connection, begun, {
     isDone: isOver,
-    errorOf: ({ mirror, operation }) => operation?.error || (mirror?.error ?? ''),
+    errorOf: ({ mirror, operation }) =>
+      operation?.error || (mirror?.unfitSinceMs ? mirror.error : ''),
     farewell: inBackground(begun),
   });
   if (wantsTwoCopies(volume) !== isAdding)
@@ -56,6 +60,8 @@ export async function awaitCopies(cli: Cli, connection: Connection, begun: Volum
       'FAILED_PRECONDITION',
       `the copies of volume ${name} were changed again`,
     );
+  const trouble = takeoverTrouble(volume);
+  if (trouble !== undefined) warner(cli)(troubleText(trouble));
   if (hasCopies(volume)) return;
   const why = operationText(volume) || volume.mirror?.error || 'its nodes make no progress';
   const next = volume.failedOperation ? 'run this command again' : 'the managers keep trying';

@@ -3,6 +3,8 @@ import type { Ms } from '#lib';
 import { VolumeOperationKind } from '#proto';
 import type { Node, Volume } from '#proto';
 import { nameOf } from '#client/lists';
+import { secondCopyText } from '#spec/mirror-text';
+import { mirrorAdoptionText, takeoverText } from '#spec/mirror-troubles';
 import { operationStates, standbyText, usageOf, usageText } from '#spec/volume-text';
 import {
   adoptionText,
@@ -24,11 +26,20 @@ export interface VolumeExplanation {
 }
 
 function lossNotes(volume: Volume, nodes: readonly Node[], context: VolumeContext): string[] {
-  if (volume.search !== undefined)
-    return ['its data has not been located since the cluster was restored'];
+  if (volume.search !== undefined) {
+    const way = mirrorAdoptionText(
+      volume,
+      context,
+      nodes.map(({ id }) => id),
+    );
+    const ways = way === undefined ? '' : `: bring back the hosts of both copies, or ${way}`;
+    return [`its data has not been located since the cluster was restored${ways}`];
+  }
   // A clone that has failed never had data.
   const isUnmade = givenUpOperation(volume, context)?.kind === VolumeOperationKind.CLONE;
   if (isUnmade || !isDataAway(volume, context)) return [];
+  const takeover = takeoverText(volume, context);
+  if (takeover !== undefined) return [`its data is not at hand: ${takeover}`];
   const missing = missingFolder(volume, nodes);
   const adoption = adoptionText(volume, context);
   const isRemoved = context.node(volume.nodeId) === undefined;
@@ -51,11 +62,13 @@ export function explainVolume(
   const hostnames = new Map(nodes.map((node) => [node.id, node.description?.hostname || node.id]));
   const hostOf = (id: string): string => hostnames.get(id) ?? id;
   const standby = standbyText(volume, nowMs, hostOf);
+  const second = secondCopyText(volume, hostOf);
   const isExternal = Object.keys(spec?.options ?? {}).length > 0;
   const unplaced = isExternal ? 'mounted by each node' : 'on no node until its first task starts';
   const state = [
     nodeId === '' ? unplaced : `on ${hostOf(nodeId)}`,
     usageText(usageOf(volume, context.node(nodeId))),
+    second && `second copy: ${second}`,
     standby && `standby copy: ${standby}`,
   ];
   const move = moveText(volume, hostnames);

@@ -13,6 +13,7 @@ import type { Connection } from '#client/connection';
 import { listNodes } from '#client/lists';
 import type { Printable } from '../output/format.ts';
 import { sameNodeWarning } from '#spec/validation';
+import { handoverText } from '#spec/mirror-text';
 import { ago } from '#spec/units';
 
 /** Host names by node id. */
@@ -41,10 +42,8 @@ export function missingFolder(volume: Volume, nodes: readonly Node[]): string {
 }
 
 /** One line about the present move, or the last one that failed; empty without either. */
-export function moveText(
-  { move, failedMoves }: Volume,
-  hostnames: ReadonlyMap<string, string>,
-): string {
+export function moveText(volume: Volume, hostnames: ReadonlyMap<string, string>): string {
+  const { move, failedMoves } = volume;
   if (move === undefined) {
     const failed = failedMoves.at(-1);
     if (failed === undefined) return '';
@@ -55,7 +54,9 @@ export function moveText(
     move.phase === VolumeMovePhase.AHEAD
       ? 'copying while its tasks run'
       : 'copying the remaining changes while its tasks are stopped';
-  return move.error === '' ? state : `${state}; last error: ${move.error}`;
+  return (
+    handoverText(volume) ?? (move.error === '' ? state : `${state}; last error: ${move.error}`)
+  );
 }
 
 /** E.g. "5 hours ago, now failing"; empty without a schedule. */

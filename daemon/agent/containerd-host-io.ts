@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import {
   checkDisks,
+  checkMirrors,
   hostFiles,
   lazyMirrors,
   openNetworkProbe,
@@ -63,6 +64,7 @@ export const hostChecker =
   async (reported: readonly HostProblem[]): Promise<HostCheck[]> => [
     ...hostChecks(await tryHost(options), reported),
     await checkDisks(join(options.dataDirectory, 'volumes')),
+    await checkMirrors(),
   ];
 
 export function containerdHost(options: Options, monitor: HostMonitor): MakeAgentHost {

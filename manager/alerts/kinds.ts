@@ -53,6 +53,17 @@ const kinds = {
   'volume-read-only': kind(0, "a volume's file system has turned read-only", { version: 7 }),
   'volume-change-failed': kind(2, 'a volume cannot be grown, restored or cloned', { version: 7 }),
   'volume-failover': kind(0, 'a volume has lost writes in a failover', { version: 7 }),
+  'volume-one-copy': kind(2, 'a volume with two copies has only one that is current', {
+    flaps,
+    version: 8,
+  }),
+  'volume-failover-at-risk': kind(15, 'the node of a second copy could not run the tasks', {
+    flaps,
+    version: 8,
+  }),
+  'volume-copies-differ': kind(0, 'a comparison of two copies has found differences', {
+    version: 8,
+  }),
   'standby-behind': kind(2, 'a standby copy is behind, fails or has no node', {
     flaps,
     version: 7,
@@ -85,6 +96,9 @@ const ofVolumes = [
   'volume-read-only',
   'volume-change-failed',
   'volume-failover',
+  'volume-one-copy',
+  'volume-failover-at-risk',
+  'volume-copies-differ',
   'standby-behind',
   'snapshot-failed',
   'backup-failed',

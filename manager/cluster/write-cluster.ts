@@ -21,6 +21,7 @@ import { lockFor } from '../keys/cluster-lock.ts';
 import { checkedNetworkDefaults, requireSameDefaults } from '../networks/network-defaults.ts';
 import { clusterOf } from '../objects/refs.ts';
 import type { WriteTransaction } from '../store/types.ts';
+import { nextDefaultCopies } from '../volumes/require-copies.ts';
 import { nextGatewayPort, validateGatewayPort } from '../networks/gateway-port.ts';
 import { requireRoutesFit, validateIngressSpec } from '../ingress/ingress-spec.ts';
 
@@ -130,7 +131,11 @@ export function updateCluster(
   // Older clients do not send these.
   const logs = spec.logs ?? current.spec?.logs;
   const ingress = spec.ingress ?? current.spec?.ingress;
-  tx.update('cluster', { ...withSpec(current, { ...spec, gatewayPort, ingress, logs }), lock });
+  const volumeCopies = nextDefaultCopies(tx, current.spec?.volumeCopies, spec.volumeCopies);
+  tx.update('cluster', {
+    ...withSpec(current, { ...spec, gatewayPort, ingress, logs, volumeCopies }),
+    lock,
+  });
   requireRoutesFit(tx, current.spec);
   return current.id;
 }

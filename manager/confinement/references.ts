@@ -6,6 +6,7 @@ import {
   ServiceSpec,
   dataPathPortDefault,
   managerPortDefault,
+  volumeTunnelPort,
   wireGuardPorts,
 } from '#proto';
 import type {
@@ -114,7 +115,7 @@ function mountNeed(scope: Scope, spec: ServiceSpec, { kind, source }: Mount): Ne
 /** Ports below 1024 that an application is expected to have. */
 const webPorts = [80, 443];
 /** Those of etcd, metrics, encrypted networks and the agents' checks. */
-const fixedPorts = [2_379, 2_380, 7_378, ...wireGuardPorts, 24_791, 24_792];
+const fixedPorts = [2_379, 2_380, 7_378, ...wireGuardPorts, 24_791, 24_792, volumeTunnelPort];
 
 function isReservedPort(tx: ReadTransaction, port: number): boolean {
   if (port === 0 || webPorts.includes(port)) return false;

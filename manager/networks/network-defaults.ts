@@ -1,6 +1,6 @@
 /** The address pools of a cluster's networks and the VXLAN port: set once, when the cluster is created. */
 import { ClusterError, doCidrsOverlap, formatCidr, parseCidr } from '#lib';
-import { NetworkDefaults, wireGuardPorts } from '#proto';
+import { NetworkDefaults, volumeTunnelPort, wireGuardPorts } from '#proto';
 import { invalid, limits, requireCount, requireRange, requireSubnet } from '#spec/validation';
 
 const at = 'spec.networks';
@@ -30,7 +30,7 @@ function requirePool(text: string, subnetLength: number): void {
 }
 
 /** UDP ports on which agents receive packets of encrypted networks. */
-const tunnelPorts: ReadonlySet<number> = new Set([...wireGuardPorts, 24_791]);
+const tunnelPorts: ReadonlySet<number> = new Set([...wireGuardPorts, 24_791, volumeTunnelPort]);
 
 /** INVALID_SPEC for the first invalid field; undefined = all defaults. */
 export function checkedNetworkDefaults(

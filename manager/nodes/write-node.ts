@@ -146,10 +146,11 @@ function remove(
         (onlyCopies === '' ? '' : `, which loses ${onlyCopies}`),
     );
   const adoption = adoptionAdvice(tx, node.id);
-  const saving =
-    data.volumes.length === 0 && data.lastStandbys.length > 0
-      ? `start it and run 'tsctl volume adopt ${data.lastStandbys[0]}'`
-      : `start it and run 'tsctl node drain --wait ${name}'`;
+  let saving = `start it and run 'tsctl node drain --wait ${name}'`;
+  if (data.volumes.length === 0 && data.lastStandbys.length > 0)
+    saving = `start it and run 'tsctl volume adopt ${data.lastStandbys[0]}'`;
+  if (data.lastCopies.length > 0)
+    saving = `start it and see 'tsctl why --volume ${data.lastCopies[0]}'`;
   if (onlyCopies !== '' && !request.force)
     throw new ClusterError(
       'FAILED_PRECONDITION',

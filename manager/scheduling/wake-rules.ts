@@ -84,6 +84,7 @@ export function nodeWakes(old: Node, node: Node): readonly WakeEvent[] {
   if (!isSame(had, has) || !isSame(offered, offers)) events.push('node-resources');
   const hasMoreSpace =
     (holds?.freeBytes ?? 0) > (held?.freeBytes ?? 0) ||
+    held?.canMirror !== holds?.canMirror ||
     !isSame(held?.filesystems, holds?.filesystems);
   if (!isSame(kept, volumes) || hasMoreSpace) events.push('node-volumes');
   if (

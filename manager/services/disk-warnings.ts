@@ -7,6 +7,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { acceptsStandby, replicasOf } from '../tasks/service-config.ts';
 import { isMountedAnywhere } from '../tasks/volume-location.ts';
 import { diskObstacle } from '../volumes/plan-operation.ts';
+import { withDefaultCopies } from '../volumes/require-copies.ts';
 
 /** Slots of a service that are looked at. */
 const slotsMax = 20;
@@ -38,7 +39,8 @@ function unusedSettings({ name, asked, storage }: Mounted): readonly string[] {
     storage !== undefined &&
     storage.sizeBytes >= asked.sizeBytes &&
     (asked.snapshotPeriodMs === 0 || storage.snapshotPeriodMs > 0) &&
-    (asked.standbyPeriodMs === 0 || storage.standbyPeriodMs > 0);
+    (asked.standbyPeriodMs === 0 || storage.standbyPeriodMs > 0) &&
+    (asked.copies !== 2 || storage.copies === 2);
   if (isMet) return [];
   return [
     `volume ${name} was not created by a task, so the mount's size and schedules have no effect on it: use 'tsctl volume update ${name}'`,
@@ -70,6 +72,18 @@ function lackOfStandby(service: Service, mounted: readonly Mounted[]): readonly 
   ];
 }
 
+function lackOfCopy(tx: ReadTransaction, mounted: readonly Mounted[]): readonly string[] {
+  const hasTwo = ({ volume, storage }: Mounted): boolean =>
+    (volume === undefined
+      ? storage && withDefaultCopies(tx, storage).copies
+      : storage?.copies || volume.spec?.storage?.copies) === 2;
+  const [without, other] = [mounted.find((one) => !hasTwo(one)), mounted.find(hasTwo)];
+  if (without === undefined || other === undefined) return [];
+  return [
+    `volume ${other.name} has two copies and ${without.name} has one, so their task cannot go on after the loss of its node: give it ${without.storage === undefined ? 'a size and ' : ''}two copies`,
+  ];
+}
+
 /** One line each, for the first slot that has any. */
 export function diskWarnings(tx: ReadTransaction, service: Service): readonly string[] {
   if (service.isRemoving) return [];
@@ -82,6 +96,7 @@ export function diskWarnings(tx: ReadTransaction, service: Service): readonly st
     const warnings = [
       ...mounted.flatMap((one) => [...unusedSettings(one), ...lackOfRoom(tx, one)]),
       ...lackOfStandby(service, mounted),
+      ...lackOfCopy(tx, mounted),
     ];
     if (warnings.length > 0) return warnings;
   }

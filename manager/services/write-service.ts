@@ -17,6 +17,7 @@ import { withSpec } from './next-service.ts';
 import { keepCredentials } from './normalise-spec.ts';
 import { resolveDependencies, waitingForAll } from './service-dependencies.ts';
 import { resolveNetworks } from './service-networks.ts';
+import { requireMountCopies } from '../volumes/require-copies.ts';
 import { resolveVolumes } from '../volumes/service-volumes.ts';
 import { resolveRoutes } from './service-routes.ts';
 import { withLiveCount } from '../objects/live-count.ts';
@@ -89,6 +90,7 @@ export function resolveReferences(
     ),
   );
   requireOwnData(tx, resolved);
+  requireMountCopies(tx, resolved, before);
   return resolved;
 }
 

@@ -33,7 +33,7 @@ import { recordBaseline } from './baseline.ts';
 import { leftByRollback, prunedFiles } from './clean-stack.ts';
 import { prunableIn, requireSameClaims } from './namespaces.ts';
 import { baseRevision, mergedRevision, mergedSpec } from './partial-deployment.ts';
-import { startDiskChanges } from './stack-disks.ts';
+import { retryCopies, startDiskChanges } from './stack-disks.ts';
 import { serviceDigests } from './stack-images.ts';
 import {
   addRevision,
@@ -230,7 +230,7 @@ export function deployStack(
     },
     surroundings,
   );
-  const retried = startDiskChanges(tx, spec);
+  const retried = [...startDiskChanges(tx, spec), ...retryCopies(tx, spec)];
   const started = stoppedOf(tx, spec.name).filter(
     ({ id }) => !isPruning || !left.some((one) => one.id === id),
   );

@@ -1,16 +1,19 @@
 /** What a deployment does to the sizes and schedules of its volumes. */
 import { ClusterError, humanMemory } from '#lib';
 import type { Ms } from '#lib';
-import { NodeState, StackSpec, VolumeStorage } from '#proto';
-import { clusterMountsOf, diskOf, isMissing, replicasMaxOf } from '#proto';
+import { NodeState, StackSpec, VolumeOperationKind, VolumeStorage } from '#proto';
+import { clusterMountsOf, diskOf, isMissing, replicasMaxOf, wantsTwoCopies } from '#proto';
 import type { ServiceSpec, StackRevision, Volume, VolumeDisk } from '#proto';
 import { mountStorageOf } from '#spec/template/task-templates';
+import { mirrorObstacle, restartsForCopy } from '#spec/mirror-text';
 import { operationText } from '#spec/volume-text';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { pendingBytesIn } from '../tasks/volume-location.ts';
 import { nameOf } from '../volumes/data-requests.ts';
 import { diskObstacle, missingDisk } from '../volumes/plan-operation.ts';
 import { findStackRevision } from './stack-revisions.ts';
+
+const { MIRROR } = VolumeOperationKind;
 
 /** The settings in the stack's present revision, by the names of its volumes. */
 export function deployedStorage(
@@ -102,6 +105,22 @@ function isOutOfReach(tx: ReadTransaction, volume: Volume): boolean {
   return volume.search !== undefined || (!volume.operation && isMissing(volume, node));
 }
 
+/** The volumes with data that the spec gives two copies, and whose tasks have yet to restart for that. */
+function gettingCopies(tx: ReadTransaction, { volumes }: StackSpec): readonly Volume[] {
+  return volumes.flatMap(({ name, storage }) => {
+    const volume = storage?.copies === 2 ? tx.byName('volume', name) : undefined;
+    if (volume === undefined || isOutOfReach(tx, volume)) return [];
+    return restartsForCopy(volume) || volume.operation?.kind === MIRROR ? volume : [];
+  });
+}
+
+/** After the stack's objects are written. Second copies that were given up are tried again; returns the names of their volumes. */
+export function retryCopies(tx: WriteTransaction, spec: StackSpec): readonly string[] {
+  const failed = gettingCopies(tx, spec).filter((one) => one.failedOperation?.kind === MIRROR);
+  for (const volume of failed) tx.update('volume', { ...volume, failedOperation: undefined });
+  return failed.map(nameOf);
+}
+
 /**
  * After the stack's objects are written. FAILED_PRECONDITION if a node cannot give its volumes their sizes. Changes of
  * disks that were given up are tried again; returns the names of their volumes.
@@ -133,17 +152,42 @@ export function startDiskChanges(tx: WriteTransaction, spec: StackSpec): readonl
 
 /** After the deployment is written: what it does to disks besides growing them at once. */
 export function diskChangeWarnings(tx: ReadTransaction, spec: StackSpec): readonly string[] {
-  return diskChanges(tx, spec).flatMap(({ volume, disk }) => {
+  const copies = gettingCopies(tx, spec).map(
+    (volume) =>
+      `volume ${nameOf(volume)} gets a second copy: its tasks restart once, and the data is then copied in the background; see 'tsctl volume ls'`,
+  );
+  const sizes = diskChanges(tx, spec).flatMap(({ volume, disk }) => {
     const what = `volume ${nameOf(volume)} gets a size of ${humanMemory(disk.sizeBytes)}`;
     if (isOutOfReach(tx, volume)) return `${what} only when its node and its data are back`;
     if (volume.disk !== undefined) return [];
     return `${what}: the deployment waits until its files are copied, and its tasks restart once for that`;
   });
+  return [...sizes, ...copies];
 }
 
 export interface DiskWait {
   readonly hasFailed: boolean;
   readonly message: string;
+}
+
+/** Undefined once no task has to restart for a second copy. */
+function copyWait(tx: ReadTransaction, revision: StackRevision): DiskWait | undefined {
+  const isUnderWay = (one: Volume): boolean =>
+    wantsTwoCopies(one) && (!one.mirror || !!one.operation);
+  if (![...tx.list('volume')].some(isUnderWay)) return undefined;
+  let wait: DiskWait | undefined;
+  for (const volume of gettingCopies(tx, StackSpec.decode(revision.spec))) {
+    const what = `volume ${nameOf(volume)}`;
+    const node = tx.get('node', volume.nodeId);
+    if (volume.failedOperation?.kind === MIRROR)
+      return { hasFailed: true, message: `${what}: ${operationText(volume)}` };
+    if (node !== undefined && mirrorObstacle(node) === undefined && volume.disk !== undefined)
+      wait ??= {
+        hasFailed: false,
+        message: `${what} was not ready for a second copy by the deployment's deadline`,
+      };
+  }
+  return wait;
 }
 
 /** Undefined once the volumes have the sizes that the revision asks for. `sinceMs`: the start of its deployment. */
@@ -155,7 +199,7 @@ export function diskWait(
   // A rollback restores service, and never depends on space.
   if (revision.restoredRevision > 0) return undefined;
   if (![...tx.list('volume')].some((one) => one.nodeId !== '' && missingDisk(one)))
-    return undefined;
+    return copyWait(tx, revision);
   let wait: DiskWait | undefined;
   for (const { volume, disk } of diskChanges(tx, StackSpec.decode(revision.spec))) {
     // Its task has not been replaced, or its size was changed by hand.
@@ -174,5 +218,5 @@ export function diskWait(
       message: `${what} did not have its size by the deployment's deadline`,
     };
   }
-  return wait;
+  return wait ?? copyWait(tx, revision);
 }

@@ -150,6 +150,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'StackRevision.snapshotVolumeIds': 7,
   'VolumeStorage.copies': 8,
   'VolumeStorage.comparePeriodMs': 8,
+  'ClusterSpec.volumeCopies': 8,
   'Volume.mirror': 8,
   'VolumeOperation.kind=MIRROR': 8,
   'TaskVolume.isMirrored': 8,

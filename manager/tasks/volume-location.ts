@@ -1,5 +1,5 @@
 /** Where tasks that mount a volume may run, as the scheduler sees it. */
-import { NodeState, VolumeMovePhase, diskOf } from '#proto';
+import { NodeState, VolumeMovePhase, diskOf, neededDisk } from '#proto';
 import type { Node, Volume } from '#proto';
 import { operationStates } from '#spec/volume-text';
 import { VolumeIndex } from '#scheduler';
@@ -44,7 +44,7 @@ export function spaceClaim(volume: Volume): SpaceClaim | undefined {
     standby?.targetId ?? '',
     mirror?.secondaryId ?? '',
   ].filter((id) => id !== '');
-  return { volumeId, disk, nodeIds };
+  return { volumeId, disk: neededDisk(disk, spec?.storage), nodeIds };
 }
 
 /** With the claims and locations of these volumes. */

@@ -4,11 +4,12 @@ import type { Ms, Random } from '#lib';
 import { StackState, TaskVolume, Volume, VolumeSpec } from '#proto';
 import { clusterMountsOf, hasSnapshots, timedSnapshotId } from '#proto';
 import { clusterVolumesOf, mountDisksOf, mountStorageOf } from '#spec/template/task-templates';
-import type { Task, VolumeStorage } from '#proto';
+import type { Node, Task, VolumeStorage } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { WriteTransaction } from '../store/types.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isLeaving, isMountedAnywhere, volumeIndexOf } from '../tasks/volume-location.ts';
+import { withDefaultCopies } from './require-copies.ts';
 import { startEmpty, withPresentDisk } from './volume-changes.ts';
 
 const none: readonly TaskVolume[] = [];
@@ -43,9 +44,11 @@ export function assignVolumes(
       return undefined;
   return names.map((name, index) => {
     const present = found[index];
-    const volume = withMountStorage(present ?? newVolume(name, task, random), settings.get(name));
+    const asked = settings.get(name);
+    const storage = asked && present === undefined ? withDefaultCopies(tx, asked) : asked;
+    const volume = withMountStorage(present ?? newVolume(name, task, random), storage);
     const next =
-      volume.nodeId !== '' || isMountedAnywhere(volume) ? volume : startEmpty(volume, nodeId);
+      volume.nodeId !== '' || isMountedAnywhere(volume) ? volume : startOn(volume, nodeId, node);
     if (present === undefined) tx.create('volume', next);
     else if (next !== present) tx.update('volume', next);
     const { id: volumeId, epoch, sinceEpoch, isFresh: isNew, spec } = next;
@@ -65,10 +68,18 @@ export function assignVolumes(
   });
 }
 
+/** The scheduler does not know the cluster's default of two copies. On a node without DRBD, the volume begins with one. */
+function startOn(volume: Volume, nodeId: string, node: Node | undefined): Volume {
+  const started = startEmpty(volume, nodeId);
+  return node?.description?.volumeReport?.canMirror ? started : { ...started, mirror: undefined };
+}
+
 /** A volume that a task has created follows the task's settings, as far as a disk can change. */
 function withMountStorage(volume: Volume, storage: VolumeStorage | undefined): Volume {
   if (storage === undefined || !volume.isAutomatic || volume.spec === undefined) return volume;
-  const spec = withPresentDisk(volume, { ...volume.spec, storage });
+  // A second copy is deleted only on request.
+  const copies = storage.copies || (volume.spec.storage?.copies ?? 0);
+  const spec = withPresentDisk(volume, { ...volume.spec, storage: { ...storage, copies } });
   return isSame(spec, volume.spec) ? volume : { ...volume, spec };
 }
 

@@ -29,7 +29,7 @@ import {
   isMountedAnywhere,
   volumeIndexOf,
 } from '../tasks/volume-location.ts';
-import { mirrorObstacle } from './mirror/choose-secondary.ts';
+import { mirrorObstacle } from '#spec/mirror-text';
 import { diskObstacle } from './plan-operation.ts';
 import {
   adoptCopy,

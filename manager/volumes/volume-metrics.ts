@@ -1,7 +1,8 @@
 /** The metrics of volumes with a size. The leader reads them from the store at each scrape. */
 import type { Clock, Labels, Metrics } from '#lib';
-import { NodeState, heldCopy } from '#proto';
+import { NodeState, hasTwoCopies, heldCopy, wantsTwoCopies } from '#proto';
 import type { HeldCopy, Volume } from '#proto';
+import { currentCopies } from '#spec/mirror-text';
 import type { ReadTransaction } from '../store/types.ts';
 
 /** Further volumes have no series. */
@@ -77,6 +78,21 @@ export function observeVolumes({ metrics, clock, store, isLeader }: VolumeMetric
     'tessera_volume_standby_period_seconds',
     'The time between two updates of a standby copy.',
     ({ spec }) => (spec?.storage?.standbyPeriodMs ?? 0) / 1_000 || undefined,
+  );
+  gauge(
+    'tessera_volume_current_copies',
+    'How many copies of a volume that should have two are known to have every write.',
+    (volume) => (wantsTwoCopies(volume) ? currentCopies(volume) : undefined),
+  );
+  gauge(
+    'tessera_volume_second_copy_synced_ratio',
+    'How much of a second copy is up to date, from 0 to 1 in steps of 0.05; 0 while it is not connected.',
+    (volume) => volume.mirror && (hasTwoCopies(volume) ? 1 : volume.mirror.syncedPercent / 100),
+  );
+  gauge(
+    'tessera_volume_copies_different_bytes',
+    'What the last comparison of two copies has found to differ.',
+    ({ mirror }) => mirror?.comparison?.differentBytes,
   );
   metrics.observedGauges(
     'tessera_node_volume_room_bytes',

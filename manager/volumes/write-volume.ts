@@ -9,7 +9,7 @@ import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
 import { isSame } from '../tasks/task-comparer.ts';
 import { backupKey, objectStoreOf } from './object-store.ts';
 import { diskObstacle, missingDisk } from './plan-operation.ts';
-import { requireCopies } from './require-copies.ts';
+import { requireCopies, withDefaultCopies } from './require-copies.ts';
 import { passwordOf, recordsAfter } from './restic-repositories.ts';
 import { withPresentDisk } from './volume-changes.ts';
 import {
@@ -53,8 +53,9 @@ export function storeVolume(tx: WriteTransaction, id: string, spec: VolumeSpec):
       `the cluster can have at most ${limits.volumesMax} volumes: remove unused ones with 'tsctl volume prune'`,
     );
   requireNoLocalVolume(tx, spec.name);
-  requireCopies(tx, spec.name, spec.storage);
-  tx.create('volume', Volume.create({ id, spec: withBackupNode(tx, spec) }));
+  const storage = spec.storage && withDefaultCopies(tx, spec.storage);
+  requireCopies(tx, spec.name, storage);
+  tx.create('volume', Volume.create({ id, spec: withBackupNode(tx, { ...spec, storage }) }));
 }
 
 /** The volume with a new spec. UNIMPLEMENTED if the name or options change. */

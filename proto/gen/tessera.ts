@@ -15230,6 +15230,8 @@ export interface NodeData {
   readonly localVolumes: readonly string[];
   readonly lastStandbys: readonly string[];
   readonly standbys: readonly string[];
+  readonly lastCopies: readonly string[];
+  readonly secondCopies: readonly string[];
 }
 export const NodeData: MessageCodec<NodeData> = {
   typeName: 'tessera.v1.NodeData',
@@ -15239,9 +15241,11 @@ export const NodeData: MessageCodec<NodeData> = {
     { name: 'localVolumes', number: 3, type: 'string', shape: 'list' },
     { name: 'lastStandbys', number: 4, type: 'string', shape: 'list' },
     { name: 'standbys', number: 5, type: 'string', shape: 'list' },
+    { name: 'lastCopies', number: 6, type: 'string', shape: 'list' },
+    { name: 'secondCopies', number: 7, type: 'string', shape: 'list' },
   ],
   create(init) {
-    return { volumes: [], keptVolumes: [], localVolumes: [], lastStandbys: [], standbys: [], ...init };
+    return { volumes: [], keptVolumes: [], localVolumes: [], lastStandbys: [], standbys: [], lastCopies: [], secondCopies: [], ...init };
   },
   write(m, w) {
     for (const v of m.volumes) w.uint32(10).string(v);
@@ -15249,6 +15253,8 @@ export const NodeData: MessageCodec<NodeData> = {
     for (const v of m.localVolumes) w.uint32(26).string(v);
     for (const v of m.lastStandbys) w.uint32(34).string(v);
     for (const v of m.standbys) w.uint32(42).string(v);
+    for (const v of m.lastCopies) w.uint32(50).string(v);
+    for (const v of m.secondCopies) w.uint32(58).string(v);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -15275,6 +15281,12 @@ export const NodeData: MessageCodec<NodeData> = {
           break;
         case 5:
           m.standbys.push(r.string());
+          break;
+        case 6:
+          m.lastCopies.push(r.string());
+          break;
+        case 7:
+          m.secondCopies.push(r.string());
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -24829,6 +24841,7 @@ export interface ClusterSpec {
   readonly logs?: LogRetention | undefined;
   readonly gatewayPort?: number | undefined;
   readonly ingress?: IngressSpec | undefined;
+  readonly volumeCopies?: number | undefined;
 }
 export const ClusterSpec: MessageCodec<ClusterSpec> = {
   typeName: 'tessera.v1.ClusterSpec',
@@ -24846,6 +24859,7 @@ export const ClusterSpec: MessageCodec<ClusterSpec> = {
     { name: 'logs', number: 200, type: 'object', shape: 'one', message: (): MessageCodec<never> => LogRetention as MessageCodec<never> },
     { name: 'gatewayPort', number: 35, type: 'uint32', shape: 'one' },
     { name: 'ingress', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => IngressSpec as MessageCodec<never> },
+    { name: 'volumeCopies', number: 60, type: 'uint32', shape: 'one' },
   ],
   create(init) {
     return { name: '', labels: {}, heartbeatPeriodMs: 0, taskHistoryLimit: 0, certificateLifeMs: 0, snapshotInterval: 0, autolockManagers: false, ...init };
@@ -24869,6 +24883,7 @@ export const ClusterSpec: MessageCodec<ClusterSpec> = {
     if (m.logs !== undefined) LogRetention.write(m.logs, w.uint32(1602).fork()).ldelim();
     if (m.gatewayPort !== undefined) w.uint32(280).uint32(m.gatewayPort);
     if (m.ingress !== undefined) IngressSpec.write(m.ingress, w.uint32(402).fork()).ldelim();
+    if (m.volumeCopies !== undefined) w.uint32(480).uint32(m.volumeCopies);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24919,6 +24934,9 @@ export const ClusterSpec: MessageCodec<ClusterSpec> = {
           break;
         case 50:
           m.ingress = IngressSpec.read(r, r.uint32() + r.pos);
+          break;
+        case 60:
+          m.volumeCopies = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);

@@ -8,7 +8,7 @@ import {
   payloadVariablesOf,
 } from '#proto';
 import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
-import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration, VolumeDisk } from '#proto';
+import type { ContainerSpec, PortConfig, Task, TaskSpec, Toleration, NeededDisk } from '#proto';
 import { knownConstraints } from './constraint.ts';
 import { architectureName } from '#spec/placement/constraint';
 import type { Constraint } from '#spec/placement/constraint';
@@ -29,7 +29,7 @@ export interface Requirements {
   /** Cluster volumes: the task runs on the node that has their data. */
   readonly clusterVolumes: readonly string[];
   /** The disks that its mounts ask for, by the names of their volumes. */
-  readonly volumeDisks: ReadonlyMap<string, VolumeDisk>;
+  readonly volumeDisks: ReadonlyMap<string, NeededDisk>;
   /** Containers that the node must explicitly allow: privileged ones, devices. */
   readonly hostAccessContainers: ReturnType<typeof askingContainers>;
   /** The minimum store version that the agent must report: older agents would ignore part of the task's spec. */

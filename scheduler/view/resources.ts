@@ -107,3 +107,18 @@ export class Reserved {
       }));
   }
 }
+
+/** Whether the reservations of all `added` tasks fit next to those of the `present` ones. */
+export function fitBeside(
+  added: readonly Task[],
+  present: readonly Task[],
+  capacity: Resources | undefined,
+): boolean {
+  const reserved = new Reserved();
+  for (const task of present) reserved.add(demandOf(task), 1);
+  for (const demand of added.map(demandOf)) {
+    if (!reserved.hasCapacityFor(demand, capacity)) return false;
+    reserved.add(demand, 1);
+  }
+  return true;
+}

@@ -1,6 +1,6 @@
 /** The location of a cluster volume: tasks that mount it run on the same node. And the space that volumes with a size need. */
 import { CopyPhase } from '#proto';
-import type { Node, VolumeDisk } from '#proto';
+import type { Node, NeededDisk } from '#proto';
 
 export interface VolumeLocation {
   /** The only node for tasks that mount the volume; empty = none at this time. */
@@ -13,7 +13,7 @@ export interface VolumeLocation {
 
 export interface SpaceClaim {
   readonly volumeId: string;
-  readonly disk: VolumeDisk;
+  readonly disk: NeededDisk;
   /** The nodes that have a copy of it, or are about to get one. */
   readonly nodeIds: readonly string[];
 }
@@ -76,7 +76,7 @@ export class VolumeIndex {
   lackOfSpace(
     node: Node,
     names: readonly string[],
-    created: ReadonlyMap<string, VolumeDisk>,
+    created: ReadonlyMap<string, NeededDisk>,
   ): string | undefined {
     const report = node.description?.volumeReport;
     let neededBytes = 0;
@@ -87,6 +87,8 @@ export class VolumeIndex {
       if (disk === undefined || isSettled) continue;
       if (report?.filesystems.includes(disk.filesystem) !== true)
         return `node(s) lacked ${disk.filesystem} for volume ${name}`;
+      if (disk.isMirrored && !report.canMirror)
+        return `node(s) lacked DRBD for the two copies of volume ${name}`;
       // A node that is short of space deletes what a move has left there.
       neededBytes += Math.max(0, disk.sizeBytes - reservedBytes(node, claim?.volumeId ?? ''));
       if (neededBytes > 0 && neededBytes + this.pendingBytes(node) > report.freeBytes)

@@ -23,6 +23,7 @@ import {
   toJson,
 } from '#proto';
 import { canaryText } from '../service/canary-text.ts';
+import { currentCopies, secondCopyTookOver } from '../mirror-text.ts';
 import { failoverText } from '../volume-text.ts';
 import { wholeAutoscaleText } from '../service/syntax/autoscale.ts';
 import type {
@@ -133,7 +134,7 @@ function serviceView(service: Service): View {
 }
 
 function volumeView(volume: Volume): View {
-  const { id, spec, nodeId, move, lastBackup, disk, operation, standby, failover } = volume;
+  const { id, spec, nodeId, move, lastBackup, disk, operation, standby, failover, mirror } = volume;
   const errors = [
     move,
     operation,
@@ -141,6 +142,7 @@ function volumeView(volume: Volume): View {
     lastBackup,
     standby,
     volume.lastSnapshot,
+    mirror,
   ];
   const backupAt = lastBackup?.atMs ?? 0;
   return {
@@ -153,6 +155,11 @@ function volumeView(volume: Volume): View {
       size: disk === undefined ? '' : String(disk.sizeBytes),
       operation: operation === undefined ? '' : word(VolumeOperationKindNames, operation.kind),
       standby: standby?.nodeId ?? '',
+      'second-copy': mirror?.secondaryId ?? '',
+      'current-copies': mirror === undefined ? '' : String(currentCopies(volume)),
+      takeover: mirror?.failoverAtMs
+        ? `${compactTime(mirror.failoverAtMs)}: ${secondCopyTookOver}`
+        : '',
       failover:
         failover === undefined ? '' : `${compactTime(failover.atMs)}: ${failoverText(volume)}`,
       // oxlint-disable-next-line no-restricted-globals -- It converts a time, and reads no clock.

@@ -4,8 +4,8 @@
  */
 import { ClusterError, messageOf } from '#lib';
 import { parseTemplate } from './index.ts';
-import { diskOf } from '#proto';
-import type { VolumeDisk, VolumeStorage } from '#proto';
+import { diskOf, neededDisk } from '#proto';
+import type { NeededDisk, VolumeStorage } from '#proto';
 import type { TemplateFunctions } from './index.ts';
 import { Platform, clusterMountsOf } from '#proto';
 import type { ContainerSpec, Mount, TaskSpec, Task } from '#proto';
@@ -244,8 +244,8 @@ export function mountStorageOf(task: Named): ReadonlyMap<string, VolumeStorage> 
   );
 }
 
-export function mountDisksOf(task: Named): ReadonlyMap<string, VolumeDisk> {
+export function mountDisksOf(task: Named): ReadonlyMap<string, NeededDisk> {
   const all = mountStorageOf(task);
   if (all.size === 0) return noStorage;
-  return new Map([...all].map(([name, storage]) => [name, diskOf(storage)]));
+  return new Map([...all].map(([name, storage]) => [name, neededDisk(diskOf(storage), storage)]));
 }

@@ -43,6 +43,24 @@ tests:
       - {series: 'tessera_certificate_expiry_seconds{node="a"}', values: 3600+1800x200}
     alert_rule_test:
       - {alertname: CertificateNotRenewed, eval_time: 3d, exp_alerts: []}
+  - name: a volume that loses its second copy, and one whose copies differ
+    interval: 1m
+    input_series:
+      - {series: 'tessera_volume_current_copies{volume="db"}', values: 2x15 1x25}
+      - {series: 'tessera_volume_copies_different_bytes{volume="db"}', values: 0x15 4096x25}
+    alert_rule_test:
+      - {alertname: VolumeOneCopy, eval_time: 20m, exp_alerts: []}
+      - {alertname: VolumeCopiesDiffer, eval_time: 15m, exp_alerts: []}
+      - alertname: VolumeOneCopy
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {volume: db}
+            exp_annotations: {summary: "Volume db should have two current copies, and has 1."}
+      - alertname: VolumeCopiesDiffer
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {volume: db}
+            exp_annotations: {summary: "The two copies of volume db differ."}
   - name: a volume that fills and turns read-only, and a standby copy that is idle and then stops
     interval: 1m
     input_series:

@@ -126,7 +126,10 @@ test('upgrade plan: the next step of each node', async (t) => {
   );
   const { out } = await tsctl(daemon, ['upgrade', 'plan']);
   t.regex(out, /^host2 +Worker +0\.1\.0\+9\.gaaa +tsctl upgrade FILE\.deb$/m);
-  t.regex(out, /^host3 .* 'apt install \.\/tessera_0\.1\.0\+10\.gbbb_amd64\.deb'$/m);
+  t.regex(
+    out,
+    /^host3 .* 'apt install --no-install-recommends \.\/tessera_0\.1\.0\+10\.gbbb_amd64\.deb'$/m,
+  );
   t.regex(out, /^host4 .* down: start it, then upgrade it$/m);
   t.regex(out, /^1 of 4 nodes run 0\.1\.0\+10\.gbbb\. Down: host4\.$/m);
   const json = await tsctl(daemon, ['upgrade', 'plan', '--format', 'json']);

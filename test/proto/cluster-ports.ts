@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { clusterPorts, portText } from '#proto';
+import { clusterPorts, portText, volumePort } from '#proto';
 
 test('the documentation lists every port between hosts', (t) => {
   const page = readFileSync(join(import.meta.dirname, '../../docs/firewalls.md'), 'utf8');
   const rows = page.split('\n').filter((line) => /^\| \d/.test(line));
-  const wanted = clusterPorts().map(
+  const wanted = [...clusterPorts(), volumePort].map(
     (port) => `| ${portText(port)} | ${port.from} | ${port.to} | ${port.purpose} |`,
   );
   t.deepEqual(rows, wanted);

@@ -2,8 +2,16 @@
 import { isIdle } from '#client/routes/findings';
 import { CertificateSource, CertificateState, MountKind, NodeState, isMissing } from '#proto';
 import type { CertificateStatus, ContainerSpec, Node, RouteStatus, Service, Volume } from '#proto';
-import { VolumeOperationKind, heldCopy } from '#proto';
-import { operationText, standbyText } from '#spec/volume-text';
+import {
+  VolumeOperationKind,
+  hasTwoCopies,
+  heldCopy,
+  maySecondaryBeNewer,
+  wantsTwoCopies,
+} from '#proto';
+import { secondCopyText } from '#spec/mirror-text';
+import { differenceTrouble, oneCopyTrouble, takeoverTrouble } from '#spec/mirror-troubles';
+import { hostOf as hostIn, operationText, standbyText } from '#spec/volume-text';
 import {
   fullShare,
   givenUpOperation,
@@ -49,6 +57,8 @@ export function volumeState(volume: Volume, node: Node | undefined, nowMs = Date
   if (isMissing(volume, node)) return noted('bad', 'Data missing', failure);
   if (node === undefined) return noted('bad', 'Node removed');
   if (node.status?.state === NodeState.DOWN) return noted('bad', 'Node down');
+  if (volume.mirror && maySecondaryBeNewer(volume.mirror))
+    return noted('bad', 'Waiting', 'for its other copy');
   if (move !== undefined) return noted(move.error === '' ? 'busy' : 'warn', 'Moving', move.error);
   if (operation !== undefined)
     return noted(
@@ -60,6 +70,8 @@ export function volumeState(volume: Volume, node: Node | undefined, nowMs = Date
     return noted('bad', 'Read-only', 'after an error');
   const fill = fillTone(volume, node);
   if (fill !== 'busy') return noted(fill, fill === 'bad' ? 'Full' : 'Nearly full', failure);
+  if (volume.mirror?.comparison?.differentBytes) return noted('bad', 'Copies differ');
+  if (wantsTwoCopies(volume) && !hasTwoCopies(volume)) return noted('warn', 'One copy');
   if (hasFailed) return noted('warn', 'Change failed', failure);
   const snapshotError = spec?.storage?.snapshotPeriodMs ? volume.lastSnapshot?.error : '';
   return snapshotError ? noted('warn', 'Snapshots failing', snapshotError) : noted('ok', 'Ready');
@@ -76,6 +88,18 @@ export function standbyState(volume: Volume, context: VolumeContext): Noted | un
   const { nodeId = '', error = '' } = volume.standby ?? {};
   const calm = nodeId === '' ? 'busy' : 'ok';
   return noted(standbyTrouble(volume, context) ? 'warn' : calm, text, error);
+}
+
+/** Undefined if the volume needs no second copy. */
+export function secondCopyState(volume: Volume, context: VolumeContext): Noted | undefined {
+  const text = secondCopyText(volume, (id) => hostIn(context, id));
+  if (text === '') return undefined;
+  const trouble =
+    differenceTrouble(volume, context) ??
+    oneCopyTrouble(volume, context) ??
+    takeoverTrouble(volume);
+  if (trouble === undefined) return noted(hasTwoCopies(volume) ? 'ok' : 'idle', text);
+  return noted(trouble.isCritical ? 'bad' : 'warn', text, volume.mirror?.error);
 }
 
 /** A backup is overdue once a whole further period has passed. */

@@ -127,7 +127,7 @@ async function diskOf(path: string): Promise<Disk | undefined> {
 const volumeDisksMax = 64;
 /** Network file systems are left out, since reading them can hang. So are volumes with a size, which have their own alert. */
 const localMount =
-  /^(?!\/dev\/loop\d+ \S+\.mount )\S+ (\S+) (?:ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|tmpfs) /gm;
+  /^(?!\/dev\/(?:loop|drbd)\d+ \S+\.mount )\S+ (\S+) (?:ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|tmpfs) /gm;
 
 async function volumeDisks(options: HostFactsOptions): Promise<readonly Disk[]> {
   const root = await realpath(options.volumesDirectory).catch(() => undefined);

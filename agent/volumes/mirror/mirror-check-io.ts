@@ -13,6 +13,6 @@ export async function whyNoMirrors(): Promise<string | undefined> {
   if (!existsSync('/proc/sys/net/ipv6'))
     return "the host's kernel was started without IPv6, which the tunnel needs: remove ipv6.disable=1";
   if (!(await isInstalled('drbdadm')) || !(await isInstalled('wg')))
-    return "the host lacks the tools for DRBD: run 'apt install drbd-utils wireguard-tools' there";
+    return "the host lacks the tools for DRBD: run 'apt install --no-install-recommends drbd-utils wireguard-tools' there";
   return undefined;
 }

@@ -30,9 +30,12 @@ services:
 
 volumes:
   data:
-    {{- with .Values.size }}
+    {{- if or .Values.size .Values.copies }}
     x-tessera:
-      size: {{ . | quote }}
+      size: {{ .Values.size | quote }}
+      {{- with .Values.copies }}
+      copies: {{ . }}
+      {{- end }}
     {{- end }}
 
 secrets:

@@ -52,6 +52,15 @@ groups:
         for: 1m
         annotations:
           summary: "The file system of volume {{ $labels.volume }} has turned read-only."
+      - alert: VolumeOneCopy
+        expr: tessera_volume_current_copies < 2
+        for: 10m
+        annotations:
+          summary: "Volume {{ $labels.volume }} should have two current copies, and has {{ $value }}."
+      - alert: VolumeCopiesDiffer
+        expr: tessera_volume_copies_different_bytes > 0
+        annotations:
+          summary: "The two copies of volume {{ $labels.volume }} differ."
       # The age of an unchanged volume's copy is renewed once a minute.
       - alert: StandbyBehind
         expr: tessera_volume_standby_age_seconds > 2 * tessera_volume_standby_period_seconds + 90

@@ -63,9 +63,12 @@ configs:
 
 volumes:
   data:
-    {{- with .Values.size }}
+    {{- if or .Values.size .Values.copies }}
     x-tessera:
-      size: {{ . | quote }}
+      size: {{ .Values.size | quote }}
+      {{- with .Values.copies }}
+      copies: {{ . }}
+      {{- end }}
     {{- end }}
 {{- with .Values.networks }}
 

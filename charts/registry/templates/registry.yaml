@@ -32,7 +32,10 @@ secrets:
 
 volumes:
   data:
-    {{- with .Values.size }}
+    {{- if or .Values.size .Values.copies }}
     x-tessera:
-      size: {{ . | quote }}
+      size: {{ .Values.size | quote }}
+      {{- with .Values.copies }}
+      copies: {{ . }}
+      {{- end }}
     {{- end }}

@@ -18,6 +18,7 @@ import { warnWithoutIngressNode } from '../../route/ingress-warning.ts';
 
 const gatewayVersion = 4;
 const logsVersion = 5;
+const copiesVersion = 8;
 
 export const command: CommandModule = {
   configure(command, cli) {
@@ -28,6 +29,7 @@ export const command: CommandModule = {
         '--gateway-port <port>',
         'serve the HTTP API on this port of managers; 0 = off (default 0)',
       )
+      .option('--volume-copies <n>', 'copies of new volumes with a size: 1 or 2 (default 1)')
       .optionsGroup('Options:');
     addIngressFlags(command);
     addAcmeFlags(command);
@@ -36,6 +38,7 @@ export const command: CommandModule = {
       'tsctl cluster update --cert-expiry 720h',
       'tsctl cluster update --auto-rebalance on',
       'tsctl cluster update --log-retention 30d --log-disk-limit 10g',
+      'tsctl cluster update --volume-copies 2',
       '# Pack tasks onto as few nodes as possible',
       'tsctl cluster update --strategy binpack --score-weight resources=3',
       '# Serve the API as JSON over HTTPS',
@@ -52,7 +55,9 @@ export const command: CommandModule = {
     ]);
     command.action(
       async (
-        options: ClusterFlags & IngressFlags & AcmeFlags & { readonly gatewayPort?: string },
+        options: ClusterFlags &
+          IngressFlags &
+          AcmeFlags & { readonly gatewayPort?: string; readonly volumeCopies?: string },
       ) => {
         if (Object.keys(options).length === 0)
           throw new UsageError("nothing to change: see 'tsctl cluster update --help'");
@@ -60,6 +65,9 @@ export const command: CommandModule = {
         const port = options.gatewayPort;
         const gatewayPort =
           port === undefined ? undefined : parseInteger('--gateway-port', port, 0, 65_535);
+        const copies = options.volumeCopies;
+        const volumeCopies =
+          copies === undefined ? undefined : parseInteger('--volume-copies', copies, 1, 2);
         const acme = await acmeChangeOf(cli, options);
         const connection = await cli.connect();
         await untilFresh(async () => {
@@ -78,6 +86,11 @@ export const command: CommandModule = {
               'FAILED_PRECONDITION',
               `the limits of logs need cluster version ${logsVersion}: update tesserad on all managers, see 'tsctl cluster status'`,
             );
+          if (volumeCopies !== undefined && (cluster?.storeVersion ?? 0) < copiesVersion)
+            throw new ClusterError(
+              'FAILED_PRECONDITION',
+              `--volume-copies needs cluster version ${copiesVersion}: update tesserad on all managers, see 'tsctl cluster status'`,
+            );
           const ingress = withIngressFlags(cluster?.spec?.ingress, options);
           await connection.call(ControlService.updateCluster, {
             acmeCredentials: acme?.credentials,
@@ -85,6 +98,7 @@ export const command: CommandModule = {
             spec: {
               ...withClusterFlags(cluster?.spec ?? ClusterSpec.create(), options),
               gatewayPort,
+              volumeCopies,
               ingress: acme?.apply(ingress) ?? ingress,
             },
           });

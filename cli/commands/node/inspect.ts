@@ -8,6 +8,7 @@ import {
   ReachabilityNames,
 } from '#proto';
 import type { Volume } from '#proto';
+import { mirrorSupportText } from '#spec/mirror-text';
 import { roomText } from '#spec/volume-troubles';
 import { taintText } from '#spec/placement/taint';
 import { genericText, titleCase } from '#spec/units';
@@ -81,6 +82,7 @@ function prettyNode(node: Node, volumes: readonly Volume[]): string {
     ['Allocatable', allocatableText(node)],
     ['Resources', genericText(description?.resources?.generic ?? {})],
     ['Sized volumes', roomText(node)],
+    ['Two copies', mirrorSupportText(node)],
     ['Runtime', `${description?.runtimeName ?? ''} ${description?.runtimeVersion ?? ''}`.trim()],
     ['Engine version', description?.tesseraVersion ?? ''],
     ['Kernel', description?.kernelVersion ?? ''],

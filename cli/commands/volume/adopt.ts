@@ -9,7 +9,7 @@ export const command: CommandModule = {
   configure(command, cli) {
     command
       .description(
-        "Makes the copy on the node the volume's data, e.g. the standby copy or the copy from before a move when its node is lost. " +
+        "Makes the copy on the node the volume's data, e.g. a second copy that is behind, the standby copy or the copy from before a move when its node is lost. " +
           'The volume must not be in use by any task, and the data that it had is kept. ' +
           "'tsctl volume inspect --pretty' lists the copies.",
       )

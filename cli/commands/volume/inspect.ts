@@ -6,6 +6,7 @@ import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
 import { addFormatFlag } from '../../output/format.ts';
 import { forEach, inspectAll } from '../../output/inspect.ts';
+import { comparisonText, secondCopyText, secondCopyTookOver } from '#spec/mirror-text';
 import { shortDuration } from '#spec/units';
 import { failoverText, operationText, standbyText, usageOf, usageText } from '#spec/volume-text';
 import { missingFolder, moveText, placeOf, printable } from '../../volume/volumes.ts';
@@ -67,6 +68,10 @@ function describeCopies(volume: Volume, nodes: readonly Node[]): readonly string
     const describe = ({ epoch, phase, folder }: HeldCopy): readonly string[] => {
       const path = `${host}:${report.directory}/${volume.id}/${folder || '_data'}`;
       if (phase === CopyPhase.SET_ASIDE) return [`${path}, ${keptText}`];
+      if (phase === CopyPhase.MIRROR)
+        return isInUse || (!volume.search && id === volume.mirror?.secondaryId)
+          ? []
+          : [`${path}, formerly one of two copies`];
       if (phase === CopyPhase.STANDBY)
         return isInUse || id === volume.standby?.nodeId || epoch === 0
           ? []
@@ -127,7 +132,7 @@ function storageLines(
   hostnames: ReadonlyMap<string, string>,
   nowMs: number,
 ): readonly (readonly [string, string])[] {
-  const { spec, disk, standby, lastSnapshot, failover } = volume;
+  const { spec, disk, standby, lastSnapshot, failover, mirror } = volume;
   const { snapshotPeriodMs = 0, snapshotKeep, standbyPeriodMs = 0 } = spec?.storage ?? {};
   const usage = usageText(
     usageOf(
@@ -142,6 +147,8 @@ function storageLines(
       `every ${shortDuration(snapshotPeriodMs)} (the newest ${snapshotKeep} are kept)`,
   ].filter((text) => text !== false);
   const copy = standbyText(volume, nowMs, (id) => hostnames.get(id) ?? id);
+  const second = secondCopyText(volume, (id) => hostnames.get(id) ?? id);
+  const lost = mirror && (hostnames.get(mirror.failoverFromId) ?? mirror.failoverFromId);
   const failing = (error = ''): string => error && `; last error: ${error}`;
   return [
     ['Size', usage && `${usage}, ${filesystem}`],
@@ -149,6 +156,14 @@ function storageLines(
     [
       'Snapshots',
       `${snapshots.join(', ')}${snapshotPeriodMs > 0 ? failing(lastSnapshot?.error) : ''}`,
+    ],
+    ['Second copy', second && `${second}${mirror?.error ? `; ${mirror.error}` : ''}`],
+    ['Compared', comparisonText(volume, nowMs)],
+    [
+      'Lost node',
+      mirror?.failoverAtMs
+        ? `${lost}, at ${new Date(mirror.failoverAtMs).toISOString()}: ${secondCopyTookOver}`
+        : '',
     ],
     [
       'Standby',

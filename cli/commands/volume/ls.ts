@@ -6,6 +6,7 @@ import { filtered, matchesLabel } from '../../flags/filters.ts';
 import { addListFlags, collect } from '../../flags/shared-flags.ts';
 import { printList } from '../../output/list.ts';
 import type { ListOptions } from '../../output/list.ts';
+import { secondCopyText } from '#spec/mirror-text';
 import { ago } from '#spec/units';
 import { operationNames, standbyText, usageOf, usageText } from '#spec/volume-text';
 import {
@@ -83,6 +84,9 @@ export const command: CommandModule = {
         usageText(usageOf(volume, byId.get(volume.nodeId)));
       const standby = ({ volume }: Listed): string =>
         standbyText(volume, nowMs, (id) => hostnames.get(id) ?? id);
+      const second = ({ volume }: Listed): string =>
+        secondCopyText(volume, (id) => hostnames.get(id) ?? id);
+      const hasSeconds = all.some((one) => second(one) !== '');
       const hasLocal = local.length > 0;
       const hostsOf = ({ nodeIds }: Listed): readonly string[] =>
         nodeIds.map((id) => hostnames.get(id) ?? id).toSorted();
@@ -109,6 +113,7 @@ export const command: CommandModule = {
           ...(hasLocal ? ['SCOPE'] : []),
           ...(hasSizes ? ['SIZE'] : []),
           ...(hasStandbys ? ['STANDBY'] : []),
+          ...(hasSeconds ? ['SECOND COPY'] : []),
         ],
         items: filtered(all, options.filter, {
           name: (one, value) => name(one).includes(value),
@@ -127,6 +132,7 @@ export const command: CommandModule = {
           ...(hasLocal ? [one.scope] : []),
           ...(hasSizes ? [size(one)] : []),
           ...(hasStandbys ? [standby(one)] : []),
+          ...(hasSeconds ? [second(one)] : []),
         ],
         id: name,
         name,
@@ -140,6 +146,7 @@ export const command: CommandModule = {
           LastBackup: ({ volume }) => lastBackupOf(volume, nowMs),
           Size: size,
           Standby: standby,
+          SecondCopy: second,
           Scope: ({ scope }) => scope,
           Labels: ({ volume }) => new Map(Object.entries(volume.spec?.labels ?? {})),
         },

@@ -144,7 +144,7 @@ function settingsOf(given: Labels): Pick<VolumeSpec, 'options' | 'storage'> {
 /** Whether the volume has these settings, or has grown since. */
 function hasStorage({ spec }: Volume, { storage }: VolumeSpec): boolean {
   const { size: _, ...wanted } = fieldsOfStorage(storage);
-  const present: Labels = { filesystem: 'btrfs', ...fieldsOfStorage(spec?.storage) };
+  const present: Labels = { filesystem: 'btrfs', copies: '1', ...fieldsOfStorage(spec?.storage) };
   return (
     (spec?.storage?.sizeBytes ?? 0) >= (storage?.sizeBytes ?? 0) &&
     Object.entries(wanted).every(([field, text]) => present[field] === text)

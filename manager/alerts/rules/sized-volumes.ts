@@ -1,7 +1,8 @@
 /** The rules for volumes with a size. Pure. */
 import type { Ms } from '#lib';
-import { NodeState, VolumeOperationKind, heldCopy } from '#proto';
+import { NodeState, VolumeOperationKind, hasTwoCopies, heldCopy, wantsTwoCopies } from '#proto';
 import type { Volume } from '#proto';
+import { differenceTrouble, oneCopyTrouble, takeoverTrouble } from '#spec/mirror-troubles';
 import {
   adoptionText,
   failoverTrouble,
@@ -105,6 +106,19 @@ function failedOver(volume: Volume, facts: Facts): Verdict {
   };
 }
 
+function judgeCopies(volume: Volume, facts: Facts): Verdicts {
+  const [one, atRisk] = [oneCopyTrouble(volume, facts), takeoverTrouble(volume)];
+  const difference = differenceTrouble(volume, facts);
+  const otherwise: Verdict = wantsTwoCopies(volume)
+    ? { isUndecided: volume.nodeId !== '' && !hasTwoCopies(volume) }
+    : { resolution: 'its second copy was turned off' };
+  return {
+    'volume-one-copy': one ? { condition: { ...one, isInhibited: facts.isAway } } : otherwise,
+    'volume-failover-at-risk': atRisk ? { condition: atRisk } : otherwise,
+    'volume-copies-differ': difference ? { condition: difference } : well,
+  };
+}
+
 /** `missing`: the verdict that holds for any volume. */
 function dataMissing(volume: Volume, facts: Facts, missing: Verdict = well): Verdict {
   const { condition } = missing;
@@ -137,6 +151,7 @@ export function judgeSizedVolume(
   return {
     ...common,
     ...(volume.disk && judgeDisk(volume, facts)),
+    ...judgeCopies(volume, facts),
     'volume-missing': dataMissing(volume, facts, common['volume-missing']),
     'volume-change-failed': operationFailed(volume, facts),
     'volume-failover': failedOver(volume, facts),

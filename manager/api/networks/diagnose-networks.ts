@@ -95,10 +95,14 @@ function snapshotOf(
     nodes,
     isWhole,
     packets: isWhole
-      ? udpExchange(nodes, {
-          dataPathPort: cluster?.spec?.networks?.dataPathPort || dataPathPortDefault,
-          hasEncrypted: networks.some(({ spec }) => spec?.isEncrypted === true),
-        })
+      ? udpExchange(
+          nodes,
+          {
+            dataPathPort: cluster?.spec?.networks?.dataPathPort || dataPathPortDefault,
+            hasEncrypted: networks.some(({ spec }) => spec?.isEncrypted === true),
+          },
+          [...tx.list('volume')],
+        )
       : new Map<string, WorkTracePackets>(),
     work: WorkDiagnoseNetworks.create({
       networkIds: [...new Set(chosen.map(({ id }) => id))],

@@ -1,6 +1,6 @@
 /** Decides which nodes probe which ports of which others. */
-import { clusterPorts, NodePort, NodeState, PacketPath, PacketPathKind } from '#proto';
-import type { Node, WorkTracePackets } from '#proto';
+import { clusterPorts, NodePort, NodeState, PacketPath, PacketPathKind, volumePort } from '#proto';
+import type { Node, Volume, WorkTracePackets } from '#proto';
 import { dataPathAddress } from '../../dispatcher/network-content.ts';
 
 /** Number of nodes that each node sends datagrams to: constant, so that several nodes probe each port at any scale. */
@@ -28,24 +28,34 @@ export function managerPorts(nodes: readonly Node[], nodeId: string): readonly N
 export function udpExchange(
   nodes: readonly Node[],
   options: PortOptions,
+  volumes: readonly Volume[] = [],
 ): ReadonlyMap<string, Pick<WorkTracePackets, 'sent' | 'awaited'>> {
   const ready = nodes.filter(({ status }) => status?.state === NodeState.READY);
   const ports = clusterPorts(options).filter(({ protocol }) => protocol === 'udp');
   const work = new Map(
     ready.map(({ id }) => [id, { sent: [] as PacketPath[], awaited: [] as PacketPath[] }]),
   );
+  const probe = (from?: Node, target?: Node, probed = ports): void => {
+    const to = dataPathAddress(target);
+    if (from === undefined || target === undefined || to === '') return;
+    for (const { ports: numbers, purpose } of probed)
+      for (const port of numbers) {
+        const base = { kind: PacketPathKind.NODE_PORT, to, port, protocol: 'udp', purpose };
+        work.get(from.id)?.sent.push(PacketPath.create({ ...base, nodeId: target.id }));
+        work.get(target.id)?.awaited.push(PacketPath.create({ ...base, nodeId: from.id }));
+      }
+  };
   const count = Math.min(neighboursMax, ready.length - 1);
   for (const [i, from] of ready.entries())
-    for (let step = 1; step <= count; step++) {
-      const target = ready[(i + step) % ready.length];
-      const to = dataPathAddress(target);
-      if (target === undefined || to === '') continue;
-      for (const { ports: numbers, purpose } of ports)
-        for (const port of numbers) {
-          const base = { kind: PacketPathKind.NODE_PORT, to, port, protocol: 'udp', purpose };
-          work.get(from.id)?.sent.push(PacketPath.create({ ...base, nodeId: target.id }));
-          work.get(target.id)?.awaited.push(PacketPath.create({ ...base, nodeId: from.id }));
-        }
-    }
+    for (let step = 1; step <= count; step++) probe(from, ready[(i + step) % ready.length]);
+  const byId = new Map(ready.map((node) => [node.id, node]));
+  const pairs = volumes.flatMap(({ nodeId, mirror }) =>
+    mirror?.secondaryId ? [nodeId, mirror.secondaryId].toSorted().join() : [],
+  );
+  for (const pair of new Set(pairs)) {
+    const [one, other] = pair.split(',').map((id) => byId.get(id));
+    probe(one, other, [volumePort]);
+    probe(other, one, [volumePort]);
+  }
   return work;
 }

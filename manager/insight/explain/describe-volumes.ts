@@ -1,8 +1,10 @@
 /** Describes the state of the volumes that a task is waiting for. */
 import { durationText, humanMemory } from '#lib';
 import { NodeState, TaskState, VolumeLossAction, VolumeMovePhase } from '#proto';
-import { VolumeOperationKind, diskOf, isMissing } from '#proto';
+import { VolumeOperationKind, diskOf, isMissing, wantsTwoCopies } from '#proto';
 import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
+import { handoverText, mirrorObstacle } from '#spec/mirror-text';
+import { mirrorAdoptionText, takeoverText } from '#spec/mirror-troubles';
 import { operationStates } from '#spec/volume-text';
 import { adoptionText, givenUpOperation, troubleText, troublesOf } from '#spec/volume-troubles';
 import type { VolumeContext } from '#spec/volume-troubles';
@@ -70,9 +72,12 @@ function spaceLines(
     ({ id, status }) =>
       status?.state === NodeState.READY && id !== volume?.nodeId && id !== volume?.standby?.nodeId,
   );
-  const lacks = others.flatMap((node) => diskObstacle(node, disk, 0) ?? []);
+  const isMirrored = volume ? wantsTwoCopies(volume) : mountDisksOf(task).get(name)?.isMirrored;
+  const lackOf = (node: Node): string | undefined =>
+    diskObstacle(node, disk, 0) ?? (isMirrored ? mirrorObstacle(node) : undefined);
+  const lacks = others.flatMap((node) => lackOf(node) ?? []);
   const [largest] = others
-    .filter((node) => diskObstacle(node, disk, 0) === undefined && roomOn(node) < disk.sizeBytes)
+    .filter((node) => lackOf(node) === undefined && roomOn(node) < disk.sizeBytes)
     .toSorted((a, b) => roomOn(b) - roomOn(a));
   const lines = lacks.slice(0, obstaclesMax);
   if (largest === undefined) return lines;
@@ -109,6 +114,8 @@ function lossText(snapshot: ClusterSnapshot, task: Task, volume: Volume): string
   if (loss === undefined) return undefined;
   const [problem, remedy] = loss;
   const name = volume.spec?.name ?? volume.id;
+  const takeover = takeoverText(volume, contextOf(snapshot));
+  if (takeover !== undefined) return `volume ${name} ${problem}: ${takeover}`;
   const copy = copiesOf(volume, nodes).find(
     (one) => isComplete(one) && one.node.status?.state === NodeState.READY,
   );
@@ -116,13 +123,21 @@ function lossText(snapshot: ClusterSnapshot, task: Task, volume: Volume): string
   const adoption = adoptionText(volume, contextOf(snapshot));
   const ways = [
     remedy,
-    adoption,
+    adoption ??
+      mirrorAdoptionText(
+        volume,
+        contextOf(snapshot),
+        nodes.map(({ id }) => id),
+      ),
     host &&
       `use the copy on ${host}, which may be older ('tsctl volume adopt ${shellQuote(name)} ${shellQuote(host)}')`,
     `restore a backup ('tsctl volume restore ${shellQuote(name)} FILE')`,
     `or start empty ('tsctl service update --on-volume-loss empty ${shellQuote(task.serviceName)}')`,
   ];
-  const plan = adoption && !volume.search ? failoverPlan(snapshot, task, volume) : '';
+  const plan =
+    adoption && volume.standby?.nodeId && !volume.search
+      ? failoverPlan(snapshot, task, volume)
+      : '';
   return `volume ${name} ${problem}: ${ways.filter((way) => way !== undefined).join(', ')}${plan}`;
 }
 
@@ -170,11 +185,14 @@ function failureText(snapshot: ClusterSnapshot, volume: Volume): string | undefi
   return `${stays}, because its move to ${snapshot.nodeName(failed.nodeId)} failed: ${failed.error}${next}`;
 }
 
-function moveText(snapshot: ClusterSnapshot, { spec, nodeId, move }: Volume): string | undefined {
+function moveText(snapshot: ClusterSnapshot, volume: Volume): string | undefined {
+  const { spec, nodeId, move } = volume;
   if (move === undefined) return undefined;
   const name = spec?.name ?? '';
   const [from, to] = [nodeId, move.nodeId].map((id) => snapshot.nodeName(id));
   if (move.nodeId === '') return `volume ${name} must leave ${from}, and no other node is suitable`;
+  const handover = handoverText(volume);
+  if (handover !== undefined) return `volume ${name} moves from ${from} to ${to}: ${handover}`;
   const isAhead = move.phase === VolumeMovePhase.AHEAD;
   const how = isAhead ? 'while the task runs' : 'where the task will start';
   const error = move.error === '' ? '' : `; the last attempt failed: ${move.error}`;

@@ -219,7 +219,11 @@ export class SimulatedCluster {
     this.view.setNode(node);
     if (node.status?.state === NodeState.DOWN)
       for (const task of this.tasks.ofNode(node.id))
-        if (isWanted(task) && !acceptsEmptyVolume(this.#services.get(task.serviceId)))
+        if (
+          isWanted(task) &&
+          !this.#volumes.takeOver(task) &&
+          !acceptsEmptyVolume(this.#services.get(task.serviceId))
+        )
           this.#volumes.lose(task, acceptsStandby(this.#services.get(task.serviceId)));
     this.#noteNode(node.id);
   }

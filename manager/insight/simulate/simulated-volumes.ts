@@ -1,5 +1,5 @@
 import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
-import { NodeState, standbyCopy } from '#proto';
+import { NodeState, hasTwoCopies, standbyCopy } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import type { ClusterView } from '#scheduler';
 import {
@@ -25,6 +25,8 @@ export class SimulatedVolumes {
   readonly #volumes = new Map<string, Volume>();
   /** The volumes that continue from their standby copy, by name, and its node. */
   readonly #failovers = new Map<string, string>();
+  /** The same for second copies. */
+  readonly #takeovers = new Map<string, string>();
 
   constructor(view: ClusterView, nodeOf: NodeOf, movesData: boolean) {
     this.#view = view;
@@ -62,6 +64,22 @@ export class SimulatedVolumes {
     return true;
   }
 
+  /** The task's node is lost. Returns whether another node has a current copy of all its volumes, and gets them. */
+  takeOver(task: Task): boolean {
+    const names = this.#namesOf(task);
+    const volumes = names.map((name) => this.#volumes.get(name.toLowerCase()));
+    const node = this.#nodeOf(volumes[0]?.mirror?.secondaryId ?? '');
+    if (node?.status?.state !== NodeState.READY) return false;
+    const isThere = (one: Volume | undefined): boolean =>
+      one?.nodeId === task.nodeId && one.mirror?.secondaryId === node.id && hasTwoCopies(one);
+    if (!volumes.every(isThere)) return false;
+    for (const name of names) {
+      this.#pin(name, node.id);
+      this.#takeovers.set(name, node.id);
+    }
+    return true;
+  }
+
   /** The task's node is lost, and with it the data. */
   lose(task: Task, usesStandby: boolean): void {
     const names = this.#namesOf(task);
@@ -72,14 +90,19 @@ export class SimulatedVolumes {
     }
   }
 
-  /** One line for each volume that continues from its standby copy. */
+  /** One line for each volume that continues from another copy. */
   failoverNotes(): readonly string[] {
-    return [...this.#failovers].flatMap(([name, nodeId]) => {
-      const node = this.#nodeOf(nodeId);
-      return node?.status?.state === NodeState.READY
-        ? `volume ${name} continues from its standby copy on ${node.description?.hostname || nodeId}, without the last writes`
-        : [];
-    });
+    const notes = (moved: ReadonlyMap<string, string>, copy: string, writes: string): string[] =>
+      [...moved].flatMap(([name, nodeId]) => {
+        const node = this.#nodeOf(nodeId);
+        return node?.status?.state === NodeState.READY
+          ? `volume ${name} continues from its ${copy} copy on ${node.description?.hostname || nodeId}, ${writes}`
+          : [];
+      });
+    return [
+      ...notes(this.#takeovers, 'second', 'with every write'),
+      ...notes(this.#failovers, 'standby', 'without the last writes'),
+    ];
   }
 
   /** The node that has a complete standby copy of all these volumes. */

@@ -52,7 +52,7 @@ const withoutSchedules = (storage: VolumeStorage | undefined): VolumeStorage | u
     snapshotPeriodMs: 0,
     snapshotKeep: 0,
     standbyPeriodMs: 0,
-    copies: Math.min(storage.copies, 1),
+    copies: 0,
   };
 
 class Rewriter {

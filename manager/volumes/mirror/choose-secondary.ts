@@ -3,6 +3,7 @@ import type { Ms } from '#lib';
 import { Availability, NodeState, mirrorCopy, wantsTwoCopies } from '#proto';
 import type { Node, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
+import { mirrorObstacle } from '#spec/mirror-text';
 import { diskObstacle } from '../plan-operation.ts';
 import { asActive, zoneOf } from '../plan-standby.ts';
 import type { StandbyFacts } from '../plan-standby.ts';
@@ -19,12 +20,18 @@ export interface SecondaryChoice {
   readonly error: string;
 }
 
-/** Why the node cannot have a copy of a volume with two; undefined if it can. */
-export function mirrorObstacle({ id, description }: Node): string | undefined {
-  const { hostname = id, volumeReport: report } = description ?? {};
-  if (report?.canMirror === true) return undefined;
-  const why = report === undefined ? 'it has not reported yet' : report.unsupported['drbd'];
-  return `node ${hostname} cannot have a copy: ${why ?? 'update its tesserad'}`;
+export interface SecondaryFacts extends StandbyFacts {
+  /** Whether the reservations of the tasks fit on the node now. Default: yes. */
+  hasRoom?(node: Node): boolean;
+}
+
+/** Why the tasks would not start on the node after a failover. It still gets the copy if no other can: that saves the data. */
+function startObstacle(node: Node, facts: SecondaryFacts): string {
+  const name = node.description?.hostname ?? node.id;
+  if (node.spec?.availability === Availability.PAUSE) return `node ${name} is paused`;
+  return facts.hasRoom?.(node) === false
+    ? `node ${name} has no room for the reservations of the volume's tasks`
+    : '';
 }
 
 function obstacleOn(node: Node, group: readonly Volume[], facts: StandbyFacts): string | undefined {
@@ -47,13 +54,13 @@ function obstacleOn(node: Node, group: readonly Volume[], facts: StandbyFacts): 
 }
 
 /**
- * The target of a move; else the present secondary while it is fit; else the node with the most room, in another zone if
- * there is one. `group`: the volume, and the others with a mirror that its tasks use.
+ * The target of a move; else the present secondary while it is fit; else a node where the tasks fit, in another zone if
+ * there is one, with the most free space. `group`: the volume, and the others with a mirror that its tasks use.
  */
 export function chooseSecondary(
   volume: Volume,
   group: readonly Volume[],
-  facts: StandbyFacts,
+  facts: SecondaryFacts,
 ): SecondaryChoice {
   const fit = { isPresentFit: true, error: '' };
   if (!wantsTwoCopies(volume)) return { nodeId: '', ...fit };
@@ -66,9 +73,10 @@ export function chooseSecondary(
   const isOverdue =
     Boolean(mirror?.unfitSinceMs) && facts.nowMs >= (mirror?.unfitSinceMs ?? 0) + unfitMaxMs;
   if (present !== undefined && !isOverdue)
-    return { nodeId: present.id, isPresentFit, error: problem ?? '' };
+    return { nodeId: present.id, isPresentFit, error: problem ?? startObstacle(present, facts) };
   const home = facts.nodes.find(({ id }) => id === volume.nodeId);
   const rank = (node: Node): readonly number[] => [
+    Number(startObstacle(node, facts) === ''),
     Number(zoneOf(node) !== zoneOf(home)),
     Number(group.every(({ standby }) => standby?.targetId !== node.id)),
     (node.description?.volumeReport?.freeBytes ?? 0) - facts.pendingBytes(node),

@@ -14,6 +14,7 @@ import type { ReadTransaction, StoreEvent, Subscription } from '../../store/type
 import { stateOf } from '../../tasks/task-state.ts';
 import { pendingBytesIn } from '../../tasks/volume-location.ts';
 import { nextUserOf } from '../claims.ts';
+import { hasFailoverRoom } from '../failover-room.ts';
 import { lineageOf } from '../node-requests.ts';
 import type { VolumeTransfers } from '../transfers.ts';
 import { groupsOf } from '../volume-groups.ts';
@@ -136,7 +137,13 @@ export class MirrorLoop implements LeaderLoop {
           report: (id) => this.#reports.get(id)?.get(volume.id),
           userCount: own.length,
           canFollow: others.every(follows),
-          choice: chooseSecondary(volume, group, { nowMs, nodes, tasks, pendingBytes }),
+          choice: chooseSecondary(volume, group, {
+            nowMs,
+            nodes,
+            tasks,
+            pendingBytes,
+            hasRoom: (node) => hasFailoverRoom(image, node, volume, tasks, volumes),
+          }),
         });
         if (volume.mirror !== undefined)
           this.#loop.triggerAt(nowMs + recheckMs[hasTwoCopies(volume) ? 'paired' : 'single']);

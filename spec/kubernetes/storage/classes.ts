@@ -6,13 +6,22 @@ import { storageInFile } from '../../volume-storage.ts';
 import { quantityOf } from '../quantity.ts';
 import type { Field } from '../read/field.ts';
 
+const mirroredClass = 'tessera-two-copies';
 const filesystems = new Map([
   ['tessera-btrfs', 'btrfs'],
   ['tessera-ext4', 'ext4'],
+  [mirroredClass, 'btrfs'],
 ]);
 
 const prefix = 'tessera.io/';
-const annotated = ['snapshot-every', 'snapshot-keep', 'deployment-snapshots', 'standby-every'];
+const annotated = [
+  'snapshot-every',
+  'snapshot-keep',
+  'deployment-snapshots',
+  'standby-every',
+  'copies',
+  'compare-every',
+];
 
 /** Undefined for other classes. The field stays unread, so that those get their note. */
 export function filesystemOf(spec: Field): string | undefined {
@@ -41,6 +50,8 @@ export function storageOf(claim: Field): VolumeStorage | undefined {
   const request = spec.get('resources', 'requests', 'storage');
   const sizeBytes = quantityOf(request);
   if (sizeBytes === undefined) throw request.problem('is required with this storage class');
+  if (spec.get('storageClassName').text() === mirroredClass && !given.has('copies'))
+    given.set('copies', '2');
   for (const key of ['storageClassName', 'resources']) spec.get(key).ignore();
   given.set('size', String(Math.max(sizeBytes, sizeBytesMin))).set('filesystem', filesystem);
   const nameOf = (name: string): string =>

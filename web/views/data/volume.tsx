@@ -4,6 +4,8 @@ import { durationText } from '#lib';
 import { ControlService, hasSnapshots } from '#proto';
 import type { Volume, VolumeSnapshot } from '#proto';
 import { failoverText, operationText } from '#spec/volume-text';
+import { comparisonText, secondCopyTookOver } from '#spec/mirror-text';
+import { takeoverText } from '#spec/mirror-troubles';
 import { adoptionText, isDataAway, troublesOf } from '#spec/volume-troubles';
 import { call, can, live, useQuery } from '../../api/index.ts';
 import { sentence } from '../../model/format.ts';
@@ -21,7 +23,7 @@ import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
 import { Message, Time, nowMs } from '../../ui/text.tsx';
 import { CloneDialog, RemoveDialog, RestoreDialog, SnapshotDialog } from './volume-actions.tsx';
-import { Fill, Standby, contextAt } from './volume-cells.tsx';
+import { Fill, SecondCopy, Standby, contextAt } from './volume-cells.tsx';
 
 interface Props {
   readonly volume: Volume;
@@ -39,8 +41,14 @@ function obstacleOf(volume: Volume): string | undefined {
 function Troubles({ volume }: Props): JSX.Element {
   const context = contextAt(nowMs.value);
   const adoption = isDataAway(volume, context) ? adoptionText(volume, context) : undefined;
+  const takeover = isDataAway(volume, context) ? takeoverText(volume, context) : undefined;
   return (
     <>
+      {takeover !== undefined && (
+        <Notice tone="warn" title="Its data is not at hand">
+          <Message text={sentence(takeover)} />
+        </Notice>
+      )}
       {adoption !== undefined && (
         <Notice tone="bad" title="Its data is not at hand">
           <Message text={`Bring it back, or ${adoption}.`} />
@@ -122,7 +130,7 @@ function Snapshots({ volume }: Props): JSX.Element {
 }
 
 function Details({ volume }: Props): JSX.Element {
-  const { id, nodeId, spec, disk, failover, meta } = volume;
+  const { id, nodeId, spec, disk, failover, meta, mirror } = volume;
   const { snapshotPeriodMs = 0, snapshotKeep, standbyPeriodMs = 0 } = spec?.storage ?? {};
   const users = volumeUsers(usersOf(live.services.value.values(), 'mounts'))(nameOf(volume));
   return (
@@ -133,6 +141,14 @@ function Details({ volume }: Props): JSX.Element {
           Size: <Fill volume={volume} />,
           'File system': disk?.filesystem,
           Operation: operationText(volume),
+          'Second copy': spec?.storage?.copies === 2 && <SecondCopy volume={volume} />,
+          Compared: comparisonText(volume, nowMs.value),
+          'Last lost node': mirror !== undefined && mirror.failoverAtMs > 0 && (
+            <>
+              <NodeLink id={mirror.failoverFromId} />, <Time atMs={mirror.failoverAtMs} />:{' '}
+              {secondCopyTookOver}
+            </>
+          ),
           'Standby copy': standbyPeriodMs > 0 && <Standby volume={volume} />,
           'Last failover': failover && (
             <>

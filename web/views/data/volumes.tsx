@@ -20,7 +20,7 @@ import { Empty } from '../../ui/states.tsx';
 import { Table } from '../../ui/table.tsx';
 import type { Column } from '../../ui/table.tsx';
 import { Command, Time } from '../../ui/text.tsx';
-import { Fill, Standby } from './volume-cells.tsx';
+import { Fill, OtherCopy } from './volume-cells.tsx';
 
 interface Row {
   readonly name: string;
@@ -89,7 +89,11 @@ const columns: readonly Column<Row>[] = [
     sort: ({ volume }) => -(usedShare(volume, live.nodes.value.get(volume.nodeId)) ?? 0),
     cell: ({ volume }) => <Fill volume={volume} />,
   },
-  { title: 'Standby copy', isWideOnly: true, cell: ({ volume }) => <Standby volume={volume} /> },
+  {
+    title: 'Second or standby copy',
+    isWideOnly: true,
+    cell: ({ volume }) => <OtherCopy volume={volume} />,
+  },
   { title: 'Used by', isWideOnly: true, cell: ({ users }) => <ServiceLinks names={users} /> },
   {
     title: 'Last backup',

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { NodeRole, NodeState, TaintEffectNames } from '#proto';
 import type { Node, Volume } from '#proto';
+import { mirrorSupportText } from '#spec/mirror-text';
 import { roomText } from '#spec/volume-troubles';
 import { can, live, useNodeTasks } from '../../api/index.ts';
 import { counted, cpuText, memoryText, sentence } from '../../model/format.ts';
@@ -51,6 +52,8 @@ function Details({ node }: { readonly node: Node }): JSX.Element {
   const all = [...live.volumes.value.values()].filter(({ isRemoving }) => !isRemoving);
   const volumes = all.filter(({ nodeId }) => nodeId === node.id);
   const standbys = all.filter(({ standby }) => standby?.nodeId === node.id);
+  const seconds = all.filter(({ mirror }) => mirror?.secondaryId === node.id);
+  const support = mirrorSupportText(node);
   const room = roomText(node);
   return (
     <Section title="Details">
@@ -68,8 +71,10 @@ function Details({ node }: { readonly node: Node }): JSX.Element {
               )
               .join(', '),
             Volumes: volumes.length > 0 && <VolumeLinks volumes={volumes} />,
+            'Second copies': seconds.length > 0 && <VolumeLinks volumes={seconds} />,
             'Standby copies': standbys.length > 0 && <VolumeLinks volumes={standbys} />,
             'Sized volumes': room && <Message text={room} />,
+            'Two copies': support && <Message text={support} />,
             System: [about?.operatingSystem, about?.kernelVersion, about?.platform?.architecture]
               .filter(Boolean)
               .join(', '),
