@@ -8,33 +8,7 @@ import { LogReports } from './log-reports.ts';
 import { printable } from './printable.ts';
 
 /** The payloads an agent can answer with. */
-export type AgentAnswer = Extract<
-  NonNullable<WorkUp['body']>,
-  {
-    readonly kind:
-      | 'log'
-      | 'imageProgress'
-      | 'images'
-      | 'networkReport'
-      | 'packetTraces'
-      | 'resolvedImage'
-      | 'prunedImages'
-      | 'upgradeProgress'
-      | 'volumeReady'
-      | 'volumeChunk'
-      | 'backupArchives'
-      | 'snapshotIds'
-      | 'mirrorReports'
-      | 'backupCommandResult'
-      | 'foundBlobs'
-      | 'nodeUsage'
-      | 'recentUsage'
-      | 'proxyReport'
-      | 'addressProbe'
-      | 'imagePart'
-      | 'nodeTaskStats';
-  }
->;
+export type AgentAnswer = Exclude<NonNullable<WorkUp['body']>, { readonly kind: 'id' | 'done' }>;
 export type AgentRequestKind = NonNullable<WorkRequest['kind']>;
 
 /** One request to one node. */
@@ -266,29 +240,9 @@ export class AgentRequestRouter {
   /** Returns true when the request is done. */
   async #take(entry: Entry, { body }: WorkUp): Promise<boolean> {
     switch (body?.kind) {
-      case 'log':
-      case 'imageProgress':
-      case 'images':
-      case 'networkReport':
-      case 'packetTraces':
-      case 'resolvedImage':
-      case 'prunedImages':
-      case 'upgradeProgress':
-      case 'volumeReady':
-      case 'volumeChunk':
-      case 'backupArchives':
-      case 'snapshotIds':
-      case 'backupCommandResult':
-      case 'foundBlobs':
-      case 'nodeUsage':
-      case 'recentUsage':
-      case 'proxyReport':
-      case 'addressProbe':
-      case 'imagePart':
-      case 'nodeTaskStats':
-        // The request is done once the reader has stopped reading.
-        await entry.answers.push(body).catch(() => undefined);
-        return entry.answers.isClosed;
+      case 'id':
+      case undefined:
+        return false;
       case 'done': {
         const { errorCode, error } = body.done;
         const code = isErrorCode(errorCode) ? errorCode : 'INTERNAL';
@@ -296,7 +250,9 @@ export class AgentRequestRouter {
         return true;
       }
       default:
-        return false;
+        // The request is done once the reader has stopped reading.
+        await entry.answers.push(body).catch(() => undefined);
+        return entry.answers.isClosed;
     }
   }
 
