@@ -129,7 +129,7 @@ export const keepalivedConfig = (directory: string, instances: readonly Instance
   max_auto_priority -1
 }
 vrrp_script proxy {
-  script "/bin/bash ${directory}/floating.sh check-proxy"
+  script "/usr/bin/env bash ${directory}/floating.sh check-proxy"
   interval 1
   timeout 5
   fall 2
