@@ -50,6 +50,9 @@ metadata)
   # No device has this minor. drbdmeta takes it for the name of its lock.
   drbdmeta --force 1048575 v08 "$device" flex-external create-md >/dev/null
   [ $# = 0 ] || drbdmeta --force 1048575 v08 "$device" flex-external set-gi "$1:0:0:0:1:1" >/dev/null
+  # The first field is the last agreed size in sectors, which drbdmeta cannot set. All blocks past it count as changed.
+  [ $# = 0 ] || printf %b "$(printf %016x $(($(stat -c %s "$folder/_copy") >> 9)) | sed 's/../\\x&/g')" |
+    dd of="$device" conv=notrunc,fsync status=none
   sync "$meta"
   ;;
 up)
@@ -84,7 +87,7 @@ END
   # After an error the disk stays detached, so a copy never becomes up to date again unnoticed. A resynchronization sends
   # no zeros, takes at most 100 MB/s, and no more than 10 while tasks write.
   "$setup" attach "$minor" "$data" "$meta" flexible --fencing=resource-and-stonith --on-io-error=detach \
-    --rs-discard-granularity=65536 --c-plan-ahead=10 --c-fill-target=4M --c-max-rate=100M --c-min-rate=10M
+    --rs-discard-granularity=1048576 --c-plan-ahead=10 --c-fill-target=4M --c-max-rate=100M --c-min-rate=10M
   echo on >"$run/fencing"
   ;;
 down) down ;;
