@@ -9,6 +9,7 @@ import { encryptionMutants } from './encryption.ts';
 import { etcdMutants } from './etcd.ts';
 import { jobMutants } from './jobs.ts';
 import { membershipMutants } from './membership.ts';
+import { mirrorMutants } from './mirrors.ts';
 import { networkMutants } from './networks.ts';
 import { orchestratorMutants } from './orchestrator.ts';
 import { replicationMutants } from './replication.ts';
@@ -34,4 +35,5 @@ export const mutants: readonly Mutant[] = [
   ...schedulingMutants,
   ...dispatcherMutants,
   ...volumeMutants,
+  ...mirrorMutants,
 ];
