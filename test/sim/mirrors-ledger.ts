@@ -58,10 +58,4 @@ export class Ledger {
   excuse(nodeId: string): void {
     if (nodeId === this.#throughId) this.#promised = [...this.#solid];
   }
-
-  /** An operator has chosen these blocks. */
-  accept(blocks: readonly number[]): void {
-    this.#promised = [...blocks];
-    this.#solid = [...blocks];
-  }
 }

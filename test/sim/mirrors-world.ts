@@ -4,6 +4,7 @@
  * and have two equal copies again.
  */
 import type { Ms } from '#lib';
+import { unfitMaxMs } from '#manager/volumes/mirror/choose-secondary';
 import { MirrorPhase, hasTwoCopies } from '#proto';
 import { Disk } from '#test/_support/drbd-device';
 import { MirrorsCluster, describe } from './mirrors-cluster.ts';
@@ -37,19 +38,15 @@ function unsettled(cluster: MirrorsCluster): string | undefined {
   if (volume.search !== undefined) return 'the search does not end';
   if (!hasTwoCopies(volume)) return 'the volume has no second copy';
   if (volume.move ?? volume.operation) return 'a move or an operation does not end';
-  const stray = hosts.find(({ id, folder }) => !members.includes(id) && folder.held);
+  const stray = hosts.find(({ id, folder, isOn }) => isOn && !members.includes(id) && folder.held);
   if (stray !== undefined) return `${stray.id} keeps a copy`;
   const [first, second] = members.map((id) => cluster.host(id)?.drbd.disk.file?.blocks.join());
   return first === second ? undefined : 'the copies differ';
 }
 
-async function converge(cluster: MirrorsCluster, faults: MirrorFaults): Promise<void> {
+async function converge(cluster: MirrorsCluster): Promise<void> {
   const { clock, ledger } = cluster;
   const endMs = clock.monotonic() + convergeMs;
-  cluster.trace('HEAL');
-  faults.heal();
-  await clock.advance(100);
-  faults.setCopies(2);
   let settledAt = Infinity;
   while (ledger.acknowledgedCount <= settledAt || unsettled(cluster) !== undefined) {
     await clock.advance(1_000);
@@ -86,6 +83,25 @@ async function disturb(cluster: MirrorsCluster, faults: MirrorFaults): Promise<v
   await clock.advance(random.below(20_000));
 }
 
+/** A host with a copy never returns. Writes go on without an operator, and another host gets a copy. */
+async function loseHost(cluster: MirrorsCluster): Promise<void> {
+  const { clock, ledger, random, volume } = cluster;
+  const host = cluster.host(random.below(3) > 0 ? volume.nodeId : volume.mirror?.secondaryId);
+  if (host === undefined) return;
+  cluster.trace(`FAULT ${host.id} is lost`);
+  cluster.breakSession(host, 'up', 'down');
+  host.switchOff(false);
+  await clock.advance(15_000);
+  const [count, endMs] = [ledger.acknowledgedCount, clock.monotonic() + convergeMs];
+  while (ledger.acknowledgedCount === count) {
+    if (clock.monotonic() > endMs) throw new SimFailure('convergence', 'writes do not go on');
+    await clock.advance(1_000);
+  }
+  await clock.advance(3_000);
+  clock.jumpedMs += unfitMaxMs;
+  await converge(cluster);
+}
+
 async function run(seed: number): Promise<WorldResult> {
   const cluster = new MirrorsCluster(seed);
   const faults = new MirrorFaults(cluster);
@@ -94,7 +110,12 @@ async function run(seed: number): Promise<WorldResult> {
   try {
     cluster.start();
     await disturb(cluster, faults);
-    await converge(cluster, faults);
+    cluster.trace('HEAL');
+    faults.heal();
+    await clock.advance(100);
+    faults.setCopies(2);
+    await converge(cluster);
+    if (seed % 4 === 0) await loseHost(cluster);
   } catch (error) {
     if (!(error instanceof SimFailure)) throw error;
     const hosts = cluster.hosts.map(
