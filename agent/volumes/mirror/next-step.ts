@@ -92,14 +92,15 @@ export function nextStep(order: MirrorOrder, copy: LocalCopy): Step {
 
 function heldFor(
   order: MirrorOrder,
-  { nodeId }: LocalCopy,
+  { nodeId, drbd }: LocalCopy,
   before: Partial<HeldMirror>,
 ): HeldMirror {
   const { sinceEpoch, epoch, pairing, phase } = mirrorOf(order);
   const { lineage, peerId } = order;
   const isPrimary = order.role === MirrorRole.PRIMARY;
   const isUnformatted = before.isUnformatted === true;
-  const isComplete = isPrimary ? !isUnformatted : before.isComplete === true || phase !== ALONE;
+  const hasAll = phase === MEETING ? (drbd?.state ?? 0) >= CopyState.OUTDATED : phase !== ALONE;
+  const isComplete = isPrimary ? !isUnformatted : before.isComplete === true || hasAll;
   const fields = { sinceEpoch, epoch, pairing, phase, lineage, nodeId, peerId };
   return HeldMirror.create({ ...fields, isPrimary, isComplete, isUnformatted });
 }
@@ -140,6 +141,9 @@ function createStep(order: MirrorOrder, copy: LocalCopy): Step {
   const origin = isBlank ? sinceEpoch : 'empty';
   if (order.role === MirrorRole.SECONDARY)
     return { kind: 'create', origin, held: heldFor(order, copy, {}) };
+  // The mirror has ended since, and its record with it.
+  if (isBlank && (copy.dataEpoch ?? 0) >= sinceEpoch)
+    return blocked('the node has followed a later order');
   if (isBlank)
     return { kind: 'create', origin, held: heldFor(order, copy, { isUnformatted: true }) };
   if (!hasData(order, copy)) return blocked('its data is missing');
@@ -255,7 +259,8 @@ function connectStep(order: MirrorOrder, copy: LocalCopy, drbd: DrbdStatus): Ste
   if (!isAllowed) return undefined;
   if (isSecondary && copy.reservedBytes < sizeBytes && !copy.resting.has('reserve'))
     return { kind: 'reserve' };
-  return { kind: 'connect', discards: isSecondary && phase === ALONE };
+  // Both have writes of their own only after the primary was the only current copy. A secondary that is newer still wins.
+  return { kind: 'connect', discards: isSecondary && (phase === ALONE || phase === MEETING) };
 }
 
 /** A copy is settled without these. */

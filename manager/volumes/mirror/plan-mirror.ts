@@ -7,7 +7,7 @@
  */
 import type { Ms } from '#lib';
 import { CopyLink, CopyState, MirrorPhase, NodeState, VolumeMovePhase } from '#proto';
-import { hasTwoCopies, wantsTwoCopies } from '#proto';
+import { hasTwoCopies, mirrorCopy, wantsTwoCopies } from '#proto';
 import type { MirrorReport, Node, Volume, VolumeMirror } from '#proto';
 import { isLeaving } from '../../tasks/volume-location.ts';
 
@@ -119,9 +119,10 @@ function planAlone(
 ): Volume {
   const change = (fields: Partial<VolumeMirror>): Volume => changed(volume, mirror, fields);
   const { secondaryId, isBlank, isHeld } = mirror;
-  // It may have gone on through the secondary.
-  if (primary?.state === CopyState.FAILED && secondaryId !== '' && !isBlank)
-    return change({ phase: MEETING });
+  // It may have gone on through the secondary. One that has no copy yet could never meet it.
+  const hasCopy =
+    mirrorCopy(volume, facts.node(secondaryId))?.mirror?.sinceEpoch === mirror.sinceEpoch;
+  if (primary?.state === CopyState.FAILED && hasCopy && !isBlank) return change({ phase: MEETING });
   // An old second copy is given up only while the first is at hand.
   if (facts.wantedId !== secondaryId && (secondaryId === '' || isServing(primary)))
     return change({ secondaryId: facts.wantedId, pairing: mirror.pairing + 1, unfitSinceMs: 0 });
