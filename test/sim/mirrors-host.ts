@@ -138,7 +138,7 @@ export class MirrorsHost {
 
   assign(assignment: Assignment | undefined): void {
     this.assignment = assignment;
-    if (this.#writer?.taskId !== assignment?.id) this.#killTask();
+    if (this.#writer?.taskId !== assignment?.id) this.#stopTask();
     if (this.#isWorking) return;
     this.#isWorking = true;
     this.#work();
@@ -151,6 +151,14 @@ export class MirrorsHost {
     else this.publicKey ||= `${`${this.id}x${this.#bootCount++}x`.padEnd(43, 'A')}=`;
     this.#world.network.changed();
     return this.publicKey;
+  }
+
+  /** A task that waits for a frozen write cannot react to a signal, and lives until its grace period is over. */
+  #stopTask(): void {
+    const writer = this.#writer;
+    if (writer?.isWriting === true && this.drbd.device?.state.isFrozen === true)
+      this.#world.clock.after(10_000, () => void (writer.isDead = true));
+    else this.#killTask();
   }
 
   #killTask(): void {
