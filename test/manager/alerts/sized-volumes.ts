@@ -4,6 +4,7 @@ import { NodeState, Volume, VolumeBackup, VolumeOperation, VolumeOperationKind }
 import { VolumeStandby } from '#proto';
 import type { Alert, HeldCopy, VolumeReport, VolumeStorage } from '#proto';
 import { AlertWorld } from '#test/_support/alert-world';
+import { aMirror, alone } from '#test/_support/mirror-objects';
 import {
   aSizedVolume,
   aStandbyCopy,
@@ -174,4 +175,17 @@ test('scheduled snapshots that keep failing fire, and a single failure does not'
     await world.minutes(minutes);
   }
   t.deepEqual(world.received(), ['firing snapshot-failed db', 'resolved snapshot-failed db']);
+});
+
+test('one copy is an alert from before the second is begun until it is current', async (t) => {
+  const world = await worldWith({ copies: 2 });
+  for (const mirror of [undefined, aMirror(alone), aMirror()]) {
+    await change(world, { mirror });
+    await world.minutes(4);
+  }
+  t.deepEqual(world.received(), ['firing volume-one-copy db', 'resolved volume-one-copy db']);
+  const comparison = { startedAtMs: 0, atMs: 1, sinceMs: 1, differentBytes: 4_096 };
+  await change(world, { mirror: aMirror({ comparison }) });
+  await world.minutes(1);
+  t.deepEqual(world.received().slice(2), ['firing volume-copies-differ db']);
 });

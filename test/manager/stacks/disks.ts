@@ -202,3 +202,9 @@ test('settings that would not protect a task cause warnings', async (t) => {
   t.regex(await warningsOf(sized, declared({})), /was not created by a task/);
   t.is(await warningsOf(sized, declared({ size: '1G' })), '');
 });
+
+test('a deployment with two copies is refused without two nodes that can have one', async (t) => {
+  const { deploy, start } = await aWorld();
+  await start({ size: '1G' });
+  await t.throwsAsync(deploy({ size: '1G', copies: '2' }), { message: /cannot have two copies/ });
+});

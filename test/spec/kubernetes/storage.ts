@@ -234,6 +234,7 @@ const annotated = (spec: object, annotations: object) =>
 test('only the two storage classes give a claim a size, of at least the smallest one', (t) => {
   const storageOf = (given: object) => convert([given]).spec.volumes[0]?.storage;
   t.is(storageOf(claim('db', sizedSpec('standard', '8Gi'))), undefined);
+  t.like(storageOf(claim('db', sizedSpec('tessera-two-copies', '1Gi'))), { copies: 2 });
   t.like(storageOf(claim('db', sizedSpec('tessera-ext4', '10Mi'))), {
     sizeBytes: 256 * 2 ** 20,
     filesystem: 'ext4',
