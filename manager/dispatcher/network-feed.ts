@@ -176,6 +176,8 @@ export class NetworkFeed {
 
   /** A new leader does not know what agents have applied, so it defers all pending stops. */
   *#steps(image: ReadTransaction): Generator<(tx: ReadTransaction) => void> {
+    // Before the first pause: later, it would drop the commits that `image` lacks.
+    this.#routes.clear();
     yield* this.#index.rebuilding(image);
     yield* this.#routes.rebuilding(image);
     for (const { endpoints } of this.#index.networks())

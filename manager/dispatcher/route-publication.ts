@@ -54,11 +54,16 @@ export class RoutePublication {
     return this.#nodeIds;
   }
 
-  /** The steps of a rebuild for the objects in `image`, as in `NetworkIndex`. */
-  *rebuilding(image: ReadTransaction): Generator<(tx: ReadTransaction) => void> {
+  /** Call it in the same turn of the event loop that takes the `image` for `rebuilding`. */
+  clear(): void {
     for (const { objects } of [this.#settings, this.#services, this.#certificates]) objects.clear();
     this.#nodeIds.clear();
+    this.#hasRoutes = false;
     this.#full = undefined;
+  }
+
+  /** The steps that add the objects in `image`. What was written after it comes from `take`, before or between them. */
+  *rebuilding(image: ReadTransaction): Generator<(tx: ReadTransaction) => void> {
     yield (tx) => this.#setCluster(tx);
     for (const service of routedServices(image))
       yield (tx) => this.#setWithReferences(tx, service.id, service);

@@ -3,6 +3,7 @@ import test from 'ava';
 import { UpdateState, UpdateStatus } from '#proto';
 import { ClusterSpec, ContainerSpec, ForwardAuth, IngressSpec, NodeDescription } from '#proto';
 import { NodeSpec, Route, Secret, SecretSpec, ServiceSpec, TaskSpec, TaskState } from '#proto';
+import { Certificate, IssuedCertificate } from '#proto';
 import { ManagerStatus, Mount, MountKind, TaskStatus } from '#proto';
 import type { Service, Task } from '#proto';
 import { clusterOf } from '#manager/objects/refs';
@@ -261,4 +262,31 @@ test('the route of the HTTP API alone starts the proxies, and follows the manage
   t.like(servicesSent(agent).at(-1), { gateway: { addresses: ['192.0.2.1'] } });
   await name('');
   t.false(settingsSent(agent).at(-1)?.isEnabled);
+});
+
+test('routes and certificates that are written while a new leader builds its index are published', async (t) => {
+  const own = await made();
+  // More than one slice of the index.
+  await write(own, (tx) => {
+    for (let at = 0; at < 500; at++) tx.create('service', serviceOn(`other${at}`, []));
+  });
+  await own.dispatcher.stop();
+  await own.dispatcher.start();
+  await own.store.update((tx) => {
+    const { spec } = routed('s1', { host: 'new.test' });
+    tx.update('service', { ...(tx.get('service', 's1') as Service), spec });
+    tx.create('service', routed('s3'));
+  });
+  const fromCluster = IssuedCertificate.create();
+  await own.store.update((tx) =>
+    tx.create('certificate', Certificate.create({ id: 'new.test', fromCluster })),
+  );
+  const agent = await join(own, 'n1');
+  t.deepEqual(
+    {
+      routes: servicesSent(agent).map(({ routes }) => routes[0]?.route?.host),
+      certificates: agent.networks.flatMap((one) => one.certificates).map(({ host }) => host),
+    },
+    { routes: ['new.test', 's3.test'], certificates: ['new.test'] },
+  );
 });
