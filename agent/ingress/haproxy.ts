@@ -1,5 +1,5 @@
 /** Keeps HAProxy serving the latest state. One loop does everything, so commands and reloads never overlap. */
-import { deferred, messageOf, Wakeup } from '#lib';
+import { ClusterError, deferred, messageOf, Wakeup } from '#lib';
 import type { Clock, Counter, Deferred, Labels, Logger, Metrics, Ms } from '#lib';
 import type { HostProblem, ProxySettings } from '#proto';
 import {
@@ -39,6 +39,8 @@ const reloadRetryMs: Ms = 30_000;
 /** Changes of tasks wait for no more certificates than this. */
 const certificatesPerPass = 32;
 const problemsMax = 16;
+/** Refusals that are not about the certificate: a closed connection, or a command that has timed out and still runs. */
+const passingRefusal = /^$|already exists|currently locked|ongoing transaction/i;
 const noProxy: ProxyState = { settings: undefined, services: [], endpoints: [], certificates: [] };
 
 export interface HaproxyOptions {
@@ -422,6 +424,11 @@ export class Haproxy implements IngressProxy {
       // A process that has been replaced refuses good certificates too.
       if (running.pid !== (await this.#process.workerPid())) return false;
       await this.#process.run(dropCertificateCommands(directory, name));
+      if (passingRefusal.test(refusal))
+        throw new ClusterError(
+          'UNAVAILABLE',
+          `HAProxy has not taken a certificate: ${refusal || 'no answer'}`,
+        );
       this.#rejected.set(name, refusal.replaceAll(/ ?'?\/\S+\.pem'?/g, ''));
     }
     const isDone = missing.length <= certificatesPerPass;

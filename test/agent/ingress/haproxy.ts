@@ -309,6 +309,32 @@ test('a bad route or certificate is named, and the others are served', async (t)
   t.regex(proxy.problems.join(), /certificate for good\.test/);
 });
 
+test('a certificate is added again after a refusal that does not concern its content', async (t) => {
+  const proxy = await RealProxy.create(t);
+  await proxy.addTask('a', 'a1');
+  await proxy.apply();
+  const { ask } = proxy.host;
+  const faults: Record<string, (command: string) => Promise<string>> = {
+    // The same command of an earlier attempt, which had timed out, arrives first.
+    'late.test': (command) => ask('runtime', command).then(() => ask('runtime', command)),
+    'closed.test': () => Promise.resolve(''),
+  };
+  for (const [host, fault] of Object.entries(faults)) {
+    Object.assign(proxy.host, {
+      ask: (to: 'runtime' | 'master', command: string) => {
+        if (!command.startsWith('new ssl cert')) return ask(to, command);
+        Object.assign(proxy.host, { ask });
+        return fault(command);
+      },
+    });
+    proxy.route('a', { host, isPlainHttp: false });
+    await proxy.certify(host);
+    await proxy.apply();
+    t.deepEqual(proxy.problems, []);
+    t.is(await proxy.who(`https://${host}/`), 'a1');
+  }
+});
+
 test('a task is drained when its last request ends, also in a process from before a reload', async (t) => {
   const proxy = await RealProxy.create(t);
   for (const isReloaded of [false, true]) {
