@@ -1,11 +1,12 @@
-import type { Ms, Timer } from '#lib';
+import type { Ms } from '#lib';
 import { backoffMs, deferred, messageOf, untilSuccess, withDeadline } from '#lib';
-import type { AgentState, Assignments, Mount, NetworkChanges, Task, VolumeReport } from '#proto';
-import { AgentMessage, NetworksApplied, NodeDescription as NodeDescriptionMessage } from '#proto';
+import type { AgentState, Assignments, Mount, NetworkChanges, Task } from '#proto';
+import { AgentMessage, NetworksApplied } from '#proto';
 import { LogReport, MountKind, TaskState, writtenMountsOf } from '#proto';
 import type { AgentOptions } from './agent-options.ts';
 import { AssignmentOrder } from './session/assignments.ts';
 import { ImageReporter } from './session/image-reporter.ts';
+import { Describer } from './host/describer.ts';
 import { isolationProblem } from './host/problems/rejected-tables.ts';
 import { liveTasksOf } from './network/live-tasks/corrections.ts';
 import { DemandReporter } from './ingress/demand-reporter.ts';
@@ -26,10 +27,6 @@ import { RequestHandler } from './requests/request-handler.ts';
 import { streamServer } from './streams/index.ts';
 import type { StreamServer } from './streams/stream-server.ts';
 
-const describePeriodMs: Ms = 20_000;
-const describeDeadlineMs: Ms = 10_000;
-/** A node with more copies of volumes reports none: a part of them would say that the others are missing. */
-const reportedCopiesMax = 2_000;
 /** Maximum number of queued assignment messages; beyond it, the session is reopened. */
 const changesPendingMax = 1_000;
 const bootRetry = { baseMs: 200, maxMs: 5_000, jitter: 0.3 } as const;
@@ -56,10 +53,7 @@ export class Agent {
   readonly #statuses: StatusSender;
   readonly #abort = new AbortController();
   readonly #ready = deferred<void>();
-  #description = NodeDescriptionMessage.create();
-  #describeTimer: Timer | undefined;
-  /** Counts descriptions: one that a later one has overtaken is dropped. */
-  readonly #describing = { begun: 0, done: 0 };
+  readonly #describer: Describer;
   /** Queue of received messages, which are applied in order. */
   #changes: Promise<void> = Promise.resolve();
   #changesPending = 0;
@@ -75,6 +69,16 @@ export class Agent {
   constructor(options: AgentOptions) {
     this.#options = options;
     const { clock, random, log, metrics, storage } = options;
+    this.#describer = new Describer({
+      clock,
+      log,
+      describeHost: options.describe,
+      listVolumes: () => options.files.clusterVolumes.report(),
+      onChange: (description) => {
+        this.#session.send(AgentMessage.create({ body: { kind: 'description', description } }));
+        if (isolationProblem(description.problems) !== '') this.#reconciler.driveAll();
+      },
+    });
     this.#statuses = new StatusSender({
       clock,
       canSend: () => this.#isSettled && this.#session.isUp,
@@ -102,7 +106,7 @@ export class Agent {
       payload: (id) => this.#payloads.get(id),
       networkView: this.#networks.view,
       areNetworksSettled: () => this.#networks.isSettled,
-      isolationProblem: () => isolationProblem(this.#description.problems),
+      isolationProblem: () => isolationProblem(this.#describer.description.problems),
       random: random.fork('reconciler'),
       aloneAtMs: () => this.#session.aloneAtMs,
       onStatus: (taskId, status, isAwaited) => {
@@ -167,7 +171,7 @@ export class Agent {
       random: random.fork('session'),
       log,
       metrics,
-      describe: () => this.#description,
+      describe: () => this.#describer.description,
       reportLogs: () => this.#logs?.hello() ?? LogReport.create(),
       onInfo: (info) => {
         this.#logs?.setSession(info);
@@ -244,7 +248,7 @@ export class Agent {
     this.#imageReporter.stop();
     this.#logs?.stop();
     this.#statuses.stop();
-    this.#describeTimer?.cancel();
+    this.#describer.stop();
     const rest = async (): Promise<void> => {
       // Stream processes may be slow to exit, so the state is saved concurrently.
       const streams = this.#streams?.stop();
@@ -277,7 +281,7 @@ export class Agent {
     this.#payloads.abandon();
     this.#networks.abandon();
     this.#statuses.stop();
-    this.#describeTimer?.cancel();
+    this.#describer.stop();
     void this.#reconciler.stop();
   }
 
@@ -325,10 +329,10 @@ export class Agent {
     if (networks !== undefined) this.#networks.restore(networks);
     await this.#retrying('adopting containers', (signal) => this.#reconciler.adopt(signal));
     await this.#mirrors?.start();
-    await this.#retrying('describing the host', async () => void (await this.#describe()));
+    await this.#retrying('describing the host', () => this.#describer.describe());
     this.#abort.signal.throwIfAborted();
     log.info('agent started', { tasks: this.#reconciler.taskCount });
-    this.#describeAgain();
+    this.#describer.start();
     this.#usage?.start();
     this.#logs?.start();
     this.#session.start();
@@ -345,35 +349,10 @@ export class Agent {
     });
   }
 
-  /** Whether the description has changed. */
-  async #describe(): Promise<boolean> {
-    const { clock, describe } = this.#options;
-    const number = ++this.#describing.begun;
-    const host = await withDeadline(clock, describeDeadlineMs, 'describing', describe());
-    const description = { ...host, volumeReport: await this.#reportVolumes() };
-    if (number < this.#describing.done) return false;
-    this.#describing.done = number;
-    const isChanged = JSON.stringify(description) !== JSON.stringify(this.#description);
-    this.#description = description;
-    return isChanged;
-  }
-
-  async #reportVolumes(): Promise<VolumeReport | undefined> {
-    const { clock, files, log } = this.#options;
-    try {
-      const listing = files.clusterVolumes.report();
-      const report = await withDeadline(clock, describeDeadlineMs, 'listing volumes', listing);
-      return report.copies.length > reportedCopiesMax ? undefined : report;
-    } catch (error) {
-      log.warn('listing cluster volumes failed', { err: messageOf(error) });
-      return undefined;
-    }
-  }
-
   /** A prepared task may have created local volumes, which `volume ls` should show at once. */
   #describeNewVolumes(taskId: string): void {
     const isNew = ({ kind, source }: Mount): boolean =>
-      kind === MountKind.VOLUME && !this.#description.volumes.includes(source);
+      kind === MountKind.VOLUME && !this.#describer.description.volumes.includes(source);
     const { spec } = this.#reconciler.task(taskId) ?? {};
     // The anonymous volumes of a standalone container have names.
     if (spec?.standalone !== undefined || writtenMountsOf(spec).some(isNew)) this.describeNow();
@@ -381,25 +360,7 @@ export class Agent {
 
   /** Reports a change of the host without waiting for the next period. */
   describeNow(): void {
-    if (this.#describeTimer === undefined || this.#abort.signal.aborted) return;
-    this.#describeTimer.cancel();
-    this.#describeAgain(0);
-  }
-
-  #describeAgain(delayMs: Ms = describePeriodMs): void {
-    const { clock, log } = this.#options;
-    this.#describeTimer = clock.after(delayMs, () => {
-      this.#describe().then(
-        (isChanged) => {
-          if (!isChanged) return;
-          const description = this.#description;
-          this.#session.send(AgentMessage.create({ body: { kind: 'description', description } }));
-          if (isolationProblem(description.problems) !== '') this.#reconciler.driveAll();
-        },
-        (error: unknown) => log.warn('host description failed', { err: messageOf(error) }),
-      );
-      if (!this.#abort.signal.aborted) this.#describeAgain();
-    });
+    this.#describer.describeNow();
   }
 
   #sessionOpened(): void {

@@ -69,6 +69,7 @@ export class FakeManager implements ManagerClient {
   /** The full task set for the next session. */
   readonly tasks = new Map<string, Task>();
   readonly batches: wire.StatusBatch[] = [];
+  readonly descriptions: wire.NodeDescription[] = [];
   /** Sequence numbers of the received NetworksApplied messages. */
   readonly networksApplied: number[] = [];
   /** Secrets and configs for the next session. */
@@ -191,6 +192,9 @@ export class FakeManager implements ManagerClient {
       case 'networksApplied':
         this.networksApplied.push(body.networksApplied.sequence);
         return;
+      case 'description':
+        this.descriptions.push(body.description);
+        return;
       case 'restarting':
         this.restarts++;
         return;
@@ -292,6 +296,7 @@ export class AgentWorld {
   readonly manager: FakeManager;
   readonly infos: SessionInfo[] = [];
   node = wire.NodeDescription.create({ hostname: 'host1' });
+  describe = (): Promise<wire.NodeDescription> => Promise.resolve(this.node);
   readonly consumer = new GatedConsumer();
   readonly later = new SecondConsumer();
   /** Tests replace its methods. */
@@ -366,7 +371,7 @@ export class AgentWorld {
       random: this.random.fork(`agent${++this.#agents}`),
       log: silentLogger,
       metrics: silentMetrics,
-      describe: () => Promise.resolve(this.node),
+      describe: () => this.describe(),
       onSession: (info) => this.infos.push(info),
     });
   }

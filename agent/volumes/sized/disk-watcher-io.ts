@@ -1,5 +1,6 @@
 /** Watches the mounted disks of a host: deletes snapshots before they fill one, and tells how full each is. */
-import { readFile, realpath, statfs } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { realpath, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '#lib';
@@ -27,6 +28,8 @@ const checkPeriodMs: Ms = 1_000;
 /** Pause after a check that found nothing to delete in a full disk, or failed. */
 const restMs: Ms = 10_000;
 const listingMs: Ms = 2_000;
+/** A host that has the tools for every file system is checked again after this time. */
+const toolsKnownMs: Ms = 60_000;
 const btrfsMagic = 0x9123_683e;
 
 /** After an error, newer kernels leave ext4 mounted `rw`, and add one of the last two. */
@@ -38,7 +41,8 @@ async function isReadOnly(root: string): Promise<boolean> {
     /[ \t\n\\]/g,
     (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`,
   );
-  const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
+  // It needs no disk, and would take four turns in the thread pool.
+  const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n');
   const options = mounts.map((line) => line.split(' ')).findLast(([, at]) => at === point)?.[3];
   return options?.split(',').some((option) => readOnlyOptions.has(option)) === true;
 }
@@ -55,6 +59,7 @@ export class DiskWatcher {
     { names: readonly string[]; pending: Promise<void> | undefined }
   >();
   #free = { bytes: 0, reservedBytes: -1 };
+  #toolsFoundAtMs: Ms = -Infinity;
 
   constructor(directory: string, log: Logger) {
     this.#directory = directory;
@@ -82,7 +87,7 @@ export class DiskWatcher {
     const hasMoved = Math.abs(bytes - this.#free.bytes) > Math.max(64 << 20, bytes / 50);
     if (hasMoved || reservedBytes !== this.#free.reservedBytes)
       this.#free = { bytes, reservedBytes };
-    const unsupported = await unsupportedFilesystems();
+    const unsupported = await this.#unsupportedFilesystems();
     const drbd = await whyNoMirrors();
     return {
       ...report,
@@ -92,6 +97,13 @@ export class DiskWatcher {
       filesystems: filesystems.filter((name) => !(name in unsupported)),
       freeBytes: this.#free.bytes,
     };
+  }
+
+  async #unsupportedFilesystems(): Promise<Record<string, string>> {
+    if (performance.now() < this.#toolsFoundAtMs + toolsKnownMs) return {};
+    const unsupported = await unsupportedFilesystems();
+    if (Object.keys(unsupported).length === 0) this.#toolsFoundAtMs = performance.now();
+    return unsupported;
   }
 
   async #describe(copy: HeldCopy): Promise<HeldCopy> {
