@@ -26,6 +26,8 @@ import { ordersOf } from './orders.ts';
 /** For the deadlines in the plans: soon while a volume has one copy, since a failover may be due. */
 const recheckMs = { single: 1_000, paired: 10_000 } as const;
 const reopenMs: Ms = 250;
+/** Asking a busy node again would only make it busier. */
+const acceptDeadlineMs: Ms = 30_000;
 const pullRetryMs: Ms = 60_000;
 
 export interface MirrorLoopOptions extends LoopDependencies {
@@ -222,7 +224,8 @@ export class MirrorLoop implements LeaderLoop {
   }
 
   async #listen(nodeId: string, mirrors: WorkMirrors, signal: AbortSignal): Promise<void> {
-    const exchange = this.#options.work.request(nodeId, { kind: 'mirrors', mirrors });
+    const { work } = this.#options;
+    const exchange = work.request(nodeId, { kind: 'mirrors', mirrors }, '', acceptDeadlineMs);
     const cancel = (): void => exchange.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
