@@ -25,7 +25,7 @@ test: setup-tests ## run the gate: checks and quick tests (PARTS='check unit sim
 test-all: setup-tests setup-browser ## run the gate and the long tests: charts, upgrades, chaos, random seeds
 	@$(NODE) scripts/test.ts check unit sim e2e long
 
-test-hosts: ## test the Debian package on virtual machines (SUITES='trixie bookworm', KEEP=1 keeps them running)
+test-hosts: ## test the Debian package on virtual machines (SUITES='trixie bookworm', SCENARIO=survival, KEEP=1 keeps them running)
 	@scripts/setup.sh hosts
 	@$(NODE) test/hosts/run.ts $(SUITES)
 

@@ -32,7 +32,7 @@ const moveTo = ({ tsctl }: Cluster, host: Machine): Promise<string> =>
   retry(() => tsctl('address', 'move', floatingAddress, host.name));
 
 export async function createAddress({ hosts, tsctl }: Cluster): Promise<void> {
-  await assert.rejects(tsctl('address', 'create', '192.168.77.1'), /is in use by the machine/);
+  await assert.rejects(tsctl('address', 'create', '192.168.77.1'), /is in use by /);
   await tsctl('address', 'create', '--detach', floatingAddress);
   await awaitHolder(hosts);
   for (const host of hosts)

@@ -9,8 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { must, run } from '../../scripts/steps.ts';
 
 const imageCache = '/var/cache/tessera-tests/machines';
-const stateFolder = '/var/tmp/tessera-hosts';
-const namespace = 'tessera-hosts';
+/** Runs with different names can go on at the same time. */
+const namespace = process.env['HOSTS_NAME'] ?? 'tessera-hosts';
+const stateFolder = join('/var/tmp', namespace);
+export const inStateFolder = (path: string): string => join(stateFolder, path);
 /** Emulated programs run about 30 times slower. Only what hangs takes this long. */
 const timeoutMs = 600_000;
 const kernelOptions = [
@@ -18,7 +20,7 @@ const kernelOptions = [
   // These only make the emulation faster: with fixed addresses, QEMU translates each program once.
   'norandmaps mitigations=off init_on_alloc=0 cryptomgr.notests systemd.show_status=false',
 ].join(' ');
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
+export const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
 /** The command that runs `argv` on the machines' network, as a client that is no node. */
 export const outside = (...argv: readonly string[]): readonly string[] => [
@@ -53,10 +55,14 @@ export async function retry<T>(attempt: () => Promise<T>, limitMs = timeoutMs / 
 export class Machine {
   readonly name: string;
   readonly address: string;
+  /** False while its power or its cable is cut. */
+  isReachable = true;
   readonly #number: number;
   readonly #image: string;
+  readonly #memory: string;
 
-  constructor(number: number, image: string) {
+  constructor(number: number, image: string, memory = '2G') {
+    this.#memory = memory;
     this.name = `host${number}`;
     this.address = `192.168.77.1${number}`;
     this.#number = number;
@@ -117,8 +123,17 @@ export class Machine {
     await this.powerOn();
   }
 
+  /** Pulls its network cable, or plugs it in again. */
+  async setLink(isUp: boolean): Promise<void> {
+    this.isReachable = isUp;
+    const master = isUp ? ['master', 'lan'] : ['nomaster'];
+    await must(outside('ip', 'link', 'set', `tap${this.#number}`, ...master));
+    if (!isUp) await run(this.#ssh('ssh', '-O', 'exit', this.address), { timeoutMs });
+  }
+
   /** What the machine has not sent to its disk is lost. */
   async cutPower(): Promise<void> {
+    this.isReachable = false;
     await must(['sh', '-c', `kill -KILL ${readFileSync(this.#file('pid'), 'utf8')}`]);
     await run(this.#ssh('ssh', '-O', 'exit', this.address), { timeoutMs });
   }
@@ -129,7 +144,7 @@ export class Machine {
     const image = (name: string): string => join(this.#image, name);
     await must(
       outside(
-        ...['qemu-system-x86_64', '-accel', 'tcg', '-cpu', 'Westmere', '-m', '2G'],
+        ...['qemu-system-x86_64', '-accel', 'tcg', '-cpu', 'Westmere', '-m', this.#memory],
         ...['-nodefaults', '-display', 'none', '-device', 'virtio-rng-pci'],
         ...['-kernel', image('kernel'), '-initrd', image('initrd')],
         ...['-append', `${kernelOptions} systemd.hostname=${this.name}`],
@@ -140,6 +155,7 @@ export class Machine {
       ),
     );
     await this.#awaitBoot('none');
+    this.isReachable = true;
   }
 
   async reboot(): Promise<void> {

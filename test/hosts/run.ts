@@ -1,6 +1,6 @@
 /**
  * `make test-hosts`: the Debian package on two stock machines of each Debian release. Usage: run.ts [SUITE...]. With
- * KEEP=1 the machines of the last suite keep running, and the package stays installed.
+ * SCENARIO=NAME it runs one of scenarios.ts instead. With KEEP=1 the machines of the last suite keep running, and the package stays installed.
  */
 import { join } from 'node:path';
 import { buildVersion } from '../../scripts/build-version.ts';
@@ -8,11 +8,16 @@ import { must, node, project, requireNode, secondsSince } from '../../scripts/st
 import { Machine, createNetwork, provideImage, stopMachines } from './machines.ts';
 import { Report } from './report.ts';
 import { testPackage } from './scenario.ts';
+import { scenarios } from './scenarios.ts';
 
 requireNode();
 const startedAt = performance.now();
 const suites = process.argv.length > 2 ? process.argv.slice(2) : ['trixie', 'bookworm'];
 const isKept = process.env['KEEP'] === '1';
+const name = process.env['SCENARIO'] ?? '';
+const scenario = scenarios[name];
+if (name !== '' && scenario === undefined)
+  throw new Error(`unknown scenario '${name}': use ${Object.keys(scenarios).join(', ')}`);
 const deb = join(project, `build/tessera_${buildVersion(project)}_amd64.deb`);
 await must([node, 'scripts/make-image.ts']);
 await must([node, 'scripts/build-deb.ts', 'amd64']);
@@ -32,7 +37,7 @@ for (const suite of suites) {
   const failedBefore = report.failed;
   await createNetwork();
   try {
-    await testPackage({ report, hosts, deb, isKept });
+    await (scenario?.({ report, image, deb }) ?? testPackage({ report, hosts, deb, isKept }));
     if (report.failed > failedBefore) await printWarnings(hosts);
   } finally {
     if (isKept) console.log(`To log in: ${hosts[0].login()}`);

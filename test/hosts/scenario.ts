@@ -30,7 +30,7 @@ const rootFile = join(project, 'build/hosts-root.pem');
 const waiting = ['--quiet', '--timeout', '8m'];
 
 /** Waits for all hosts, also if one fails, so that the evidence is complete. */
-async function onEach<T>(
+export async function onEach<T>(
   hosts: readonly Machine[],
   action: (host: Machine) => Promise<T>,
 ): Promise<readonly T[]> {
@@ -124,7 +124,7 @@ async function assertContainerdSurvived({ hosts }: Setting): Promise<void> {
   );
 }
 
-async function install(host: Machine, deb: string): Promise<void> {
+export async function install(host: Machine, deb: string): Promise<void> {
   await host.copy(deb, join(project, 'build/busybox.tar'));
   await host.run(`${host.name === 'host1' ? 'dpkg --purge crun' : ''}
     mkdir /srv/notes
@@ -308,7 +308,7 @@ async function assertRecovered(cluster: Cluster): Promise<void> {
   await retry(() => Promise.any(hosts.map((host) => host.run(`grep -x moved ${volumeFile}`))));
 }
 
-const purge = (host: Machine): Promise<string> =>
+export const purge = (host: Machine): Promise<string> =>
   host.run(`apt purge --yes tessera >/var/tmp/purge 2>&1 || { cat /var/tmp/purge; exit 1; }
     rm -f /srv/notes/*
     list_state | sort | diff /var/tmp/before -
