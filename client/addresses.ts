@@ -27,7 +27,7 @@ export const addressText = ({ address }: AddressStatus): string => address?.spec
 
 export async function getAddress(connection: Connection, text: string): Promise<AddressStatus> {
   const parsed = parseIpAddress(text);
-  const shortest = parsed && formatIpAddress(parsed);
+  const shortest = parsed === undefined ? text : formatIpAddress(parsed);
   const found = (await listAddresses(connection)).find((one) => addressText(one) === shortest);
   if (found !== undefined) return found;
   throw new ClusterError(

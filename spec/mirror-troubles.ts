@@ -16,7 +16,7 @@ const isAlone = ({ phase }: VolumeMirror): boolean => phase === ALONE || phase =
 
 const checkPort = `check port ${volumeTunnelPort}/udp between the nodes with 'tsctl doctor network'`;
 const remake = (name: string): string =>
-  `'tsctl volume update --copies 1 ${name}' and then '--copies 2' make a new second copy`;
+  `'tsctl volume update --copies 1 ${name}' and then 'tsctl volume update --copies 2 ${name}' make a new second copy`;
 
 /** For a volume whose own copy is away or has failed: what happens by itself; undefined if its second copy cannot take over. */
 export function takeoverText(volume: Volume, context: VolumeContext): string | undefined {

@@ -239,9 +239,9 @@ export class AgentRequestRouter {
 
   /** Returns true when the request is done. */
   async #take(entry: Entry, { body }: WorkUp): Promise<boolean> {
-    switch (body?.kind) {
+    if (body === undefined) return false;
+    switch (body.kind) {
       case 'id':
-      case undefined:
         return false;
       case 'done': {
         const { errorCode, error } = body.done;

@@ -2,7 +2,7 @@
  * Addresses in the tunnel for volumes. Pure. They are derived from ids, so nothing is allocated, and a copy that a node
  * has kept for too long can never connect to that of another volume.
  */
-import { createHash } from 'node:crypto';
+import { hash32 } from '#lib';
 
 /** Not `tswg...`: the overlay's rules let only VXLAN through those. */
 export const volumeTunnel = 'tsdisk0';
@@ -10,7 +10,10 @@ export const volumeTunnel = 'tsdisk0';
 /** RFC 4193. 40 bits for the node and 40 for the volume follow. */
 const prefix = 'fd5c7a1e93b5';
 
-const hashOf = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 10);
+const hex32 = (text: string): string => hash32(text).toString(16).padStart(8, '0');
+
+/** Ids are random, so the hash need not resist anybody. */
+const hashOf = (id: string): string => `${hex32(id)}${hex32(`/${id}`)}`.slice(0, 10);
 
 /** As the kernel prints it. */
 function format(hex: string): string {

@@ -1,5 +1,5 @@
 /** Turns the peers that the tunnel should have into arguments of `wg set`. Pure. */
-import { isIP } from 'node:net';
+import { parseIpAddress } from '#lib';
 import { volumeTunnelPort } from '#proto';
 import type { TunnelPeer } from '#proto';
 import { networkOf } from './addresses.ts';
@@ -13,8 +13,9 @@ export function peerArguments(peers: readonly TunnelPeer[], present: string): re
   const wanted = peers.flatMap(({ nodeId, address, publicKey }) => {
     const network = networkOf(nodeId);
     const key = publicKey || rows.find((row) => row.includes(network))?.[0];
-    if (key === undefined || isIP(address) === 0) return [];
-    const endpoint = `${isIP(address) === 6 ? `[${address}]` : address}:${volumeTunnelPort}`;
+    const family = parseIpAddress(address)?.family;
+    if (key === undefined || family === undefined) return [];
+    const endpoint = `${family === 6 ? `[${address}]` : address}:${volumeTunnelPort}`;
     return [{ key, settings: ['endpoint', endpoint, 'allowed-ips', network] }];
   });
   const gone = rows.filter(([key]) => !wanted.some((peer) => peer.key === key));

@@ -313,7 +313,7 @@ test('a certificate is added again after a refusal that does not concern its con
   const proxy = await RealProxy.create(t);
   await proxy.addTask('a', 'a1');
   await proxy.apply();
-  const { ask } = proxy.host;
+  const ask = proxy.host.ask.bind(proxy.host);
   const faults: Record<string, (command: string) => Promise<string>> = {
     // The same command of an earlier attempt, which had timed out, arrives first.
     'late.test': (command) => ask('runtime', command).then(() => ask('runtime', command)),
