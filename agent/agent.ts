@@ -22,7 +22,7 @@ import { isNews } from './task/status.ts';
 import type { TaskView } from './task/task-record.ts';
 import { UsageSampler } from './usage/sampler.ts';
 import type { Mirrors } from './volumes/mirror/lazy-mirrors-io.ts';
-import { VolumeStreams, isMounting } from './volumes/volume-streams.ts';
+import { VolumeStreams, isMounting, shareUsers } from './volumes/volume-streams.ts';
 import { RequestHandler } from './requests/request-handler.ts';
 import { streamServer } from './streams/index.ts';
 import type { StreamServer } from './streams/stream-server.ts';
@@ -145,6 +145,8 @@ export class Agent {
       isUsed: (volumeId) => tasks().some((view) => isMounting(view, volumeId)),
       hasSession: () => this.#session.isUp,
       onChange: () => this.describeNow(),
+      usersOf: (volumeId) => shareUsers(tasks(), volumeId),
+      volumes: options.files.clusterVolumes,
     });
     this.#requests = new RequestHandler({
       ...options,

@@ -85,3 +85,4 @@ export { SocketRelay } from './session/socket-relay-io.ts';
 export { checkDisks, checkMirrors } from './volumes/sized/disk-check-io.ts';
 export { lazyMirrors } from './volumes/mirror/lazy-mirrors-io.ts';
 export type { MakeMirrors } from './volumes/mirror/lazy-mirrors-io.ts';
+export { checkShares } from './volumes/share/share-check-io.ts';

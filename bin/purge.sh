@@ -207,6 +207,36 @@ remove_copy() {
   rm -f "/run/drbd/drbd-minor-$2.conf" "/run/drbd/drbd-resource-tessera-${1##*/}.conf"
 }
 
+# The clients of this host's NFS servers get no more answers, before any freeze ends.
+cut_shares() {
+  for folder in /run/tessera/shares/*; do
+    ip link delete dev "tsdisk$(printf %.9s "${folder##*/}")" || :
+    nft delete table netdev "tessera_share_${folder##*/}" || :
+  done 2>/dev/null
+}
+
+# No container can exit while it has unwritten data for a server that is gone. This makes such requests fail.
+abort_mounts() {
+  for point in $(grep -o '/run/tessera/shares/[a-z0-9]*/mount\.[0-9]*' /proc/self/mountinfo); do
+    mkdir -p "${point%/*}/abort"
+    timeout -s KILL 5 mount --internal-only --no-canonicalize --bind "$point" "${point%/*}/abort" || continue
+    umount --internal-only --no-canonicalize --force --lazy "${point%/*}/abort" || :
+  done
+}
+
+# Never recursive: what is still mounted is a volume's data.
+remove_shares() {
+  for folder in /run/tessera/shares/*; do
+    [ ! -e "$folder/nfsd/threads" ] || echo 0 >"$folder/nfsd/threads" || :
+    for path in "$folder"/*; do
+      timeout -s KILL 10 umount --internal-only --no-canonicalize --force --lazy "$path" || :
+      rmdir "$path" || :
+    done
+    rm -f "$folder/net" "$folder/served" || :
+    rmdir "$folder" /run/tessera/shares || :
+  done 2>/dev/null
+}
+
 # The file systems of volumes with a size, also of those that are kept. The kernel frees their loop devices.
 unmount_disks() {
   for path in "$data"/volumes/.cluster/*/*.mount; do
@@ -236,8 +266,13 @@ remove_files() {
 remove_all() {
   remove_addresses
   remove_proxy
+  cut_shares
   each_copy thaw_copy
+  while [ -d /run/tessera/shares ] && kill -0 $$; do abort_mounts; sleep 0.5; done 2>/dev/null &
+  aborting=$!
   remove_containers
+  kill "$aborting" 2>/dev/null || :
+  remove_shares
   each_copy remove_copy
   remove_networks
   remove_groups

@@ -51,6 +51,7 @@ export async function writePackageFiles(options: PackageOptions): Promise<void> 
   copy(join(packaging, 'save-sysctls'), `${home}/bin/save-sysctls`, 0o755);
   copy(join(packaging, 'stop-containers'), `${home}/bin/stop-containers`, 0o755);
   copy(join(packaging, 'release-copies'), `${home}/bin/release-copies`, 0o755);
+  copy(join(packaging, 'release-shares'), `${home}/bin/release-shares`, 0o755);
   copy(join(project, 'bin/purge.sh'), `${home}/bin/purge.sh`);
   mkdirSync(join(root, 'usr/bin'));
   for (const name of ['tsctl', 'tesserad']) {

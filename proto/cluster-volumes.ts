@@ -50,6 +50,10 @@ export function mirrorCopy({ id }: Volume, node: Node | undefined): HeldCopy | u
   );
 }
 
+/** Whether new tasks mount the volume by NFS, on any node. A folder has to get its disk first. */
+export const isServed = ({ spec, nodeId, disk }: Volume): boolean =>
+  spec?.storage?.access === 'many' && (nodeId === '' || disk !== undefined);
+
 export const wantsTwoCopies = ({ spec }: Volume): boolean => spec?.storage?.copies === 2;
 
 /** Whether the secondary has every acknowledged write, as far as the managers know. */

@@ -43,6 +43,7 @@ export {
   heldCopy,
   isMissing,
   isPresent,
+  isServed,
   hasTwoCopies,
   mayHaveData,
   maySecondaryBeNewer,

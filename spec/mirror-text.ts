@@ -1,7 +1,7 @@
 /** How tsctl, the dashboard and alerts describe volumes with two copies. */
 import { humanMemory } from '#lib';
 import type { Ms } from '#lib';
-import { MirrorPhase, VolumeMovePhase, hasTwoCopies, wantsTwoCopies } from '#proto';
+import { MirrorPhase, VolumeMovePhase, hasTwoCopies, wantsTwoCopies, isServed } from '#proto';
 import type { Node, Volume } from '#proto';
 import { ageText } from './volume-text.ts';
 
@@ -26,7 +26,11 @@ export function secondCopyText(volume: Volume, hostOf: HostOf): string {
 
 /** Whether DRBD has yet to be put under the volume's data, which no task may use at that moment. */
 export const restartsForCopy = (volume: Volume): boolean =>
-  wantsTwoCopies(volume) && volume.nodeId !== '' && !volume.isFresh && volume.mirror === undefined;
+  wantsTwoCopies(volume) &&
+  volume.nodeId !== '' &&
+  !volume.isFresh &&
+  volume.mirror === undefined &&
+  !isServed(volume);
 
 /** Why the node cannot have a copy of a volume with two; undefined if it can. */
 export function mirrorObstacle({ id, description }: Node): string | undefined {

@@ -17,6 +17,7 @@ export interface StorageOptions {
   readonly standbyEvery?: string | undefined;
   readonly copies?: string | undefined;
   readonly compareEvery?: string | undefined;
+  readonly access?: string | undefined;
 }
 
 export const snapshotKeepDefault = 24;
@@ -38,6 +39,12 @@ export function volumeStorage(
   const isAlone =
     [...others, compareEvery].every((value) => value === undefined || value === 'none') &&
     (copies ?? '1') === '1';
+  if (options.access === 'many' && (size === 'none' || (size ?? present) === undefined))
+    throw new UsageError(
+      `${nameOf('access')} many needs a volume with a size: add ${nameOf('size')}, such as 10G`,
+    );
+  if (!['one', 'many', undefined].includes(options.access))
+    throw new UsageError(`${nameOf('access')} '${options.access}': use one or many`);
   if (size === 'none' && isAlone) return undefined;
   if (size === undefined && present === undefined) {
     if (isAlone) return undefined;
@@ -64,6 +71,7 @@ export function volumeStorage(
   if (standbyEvery !== undefined) next.standbyPeriodMs = periodOf('standby-every', standbyEvery);
   if (copies !== undefined) next.copies = parseInteger(nameOf('copies'), copies, 1, 2);
   if (compareEvery !== undefined) next.comparePeriodMs = periodOf('compare-every', compareEvery);
+  if (options.access !== undefined) next.access = options.access;
   return next;
 }
 
@@ -77,6 +85,7 @@ export const storageFields: readonly string[] = [
   'standby-every',
   'copies',
   'compare-every',
+  'access',
 ];
 
 /**
@@ -108,7 +117,11 @@ export function storageInFile(
     copies,
     compareEvery,
   };
-  const storage = volumeStorage({ ...options, deploymentSnapshots }, undefined, nameOf);
+  const storage = volumeStorage(
+    { ...options, deploymentSnapshots, access: textOf('access') || undefined },
+    undefined,
+    nameOf,
+  );
   const resetFields = [
     ...(snapshotEvery === 'none' ? ['snapshot-every'] : []),
     ...(deploymentSnapshots === true ? ['deployment-snapshots'] : []),
@@ -137,6 +150,7 @@ export function fieldsOfStorage(
     }),
     ...(storage.skipsDeploymentSnapshots && { 'deployment-snapshots': 'false' }),
     ...(standbyPeriodMs > 0 && { 'standby-every': shortDuration(standbyPeriodMs) }),
+    ...(storage.access !== '' && { access: storage.access }),
     ...(copies > 0 && { copies: String(copies) }),
     ...(comparePeriodMs !== undefined && {
       'compare-every': comparePeriodMs === 0 ? 'none' : shortDuration(comparePeriodMs),

@@ -1,7 +1,7 @@
 /** What can be wrong with a volume that has a size, and the remedy. Alerts, `tsctl why` and the dashboard share these words. */
 import { durationText, humanMemory } from '#lib';
 import type { Ms } from '#lib';
-import { NodeState, VolumeOperationKind } from '#proto';
+import { NodeState, VolumeOperationKind, volumeTunnelPort } from '#proto';
 import { hasSnapshots, heldCopy, isMissing, isPresent, standbyCopy } from '#proto';
 import type { Node, Volume, VolumeOperation } from '#proto';
 import {
@@ -59,6 +59,16 @@ function spaceRemedy(volume: Volume, node: Node | undefined): string {
   return addedBytes >= sizeBytes / 5
     ? `grow it with 'tsctl volume update --size ${grown} ${name}', or ${deleting}`
     : `${deleting}; its node has little room, so to grow it, move it first with 'tsctl volume move ${name} NODE'`;
+}
+
+function shareTrouble(volume: Volume): Trouble | undefined {
+  if (volume.shareError === '') return undefined;
+  return {
+    isCritical: true,
+    summary: `volume ${nameOf(volume)} is not available on all of its nodes`,
+    cause: volume.shareError,
+    remedy: `run 'tsctl doctor host' on that node, and check that UDP port ${volumeTunnelPort} is open between the nodes`,
+  };
 }
 
 export function spaceTrouble(volume: Volume, context: VolumeContext): Trouble | undefined {
@@ -250,6 +260,7 @@ export function troublesOf(volume: Volume, context: VolumeContext): readonly Tro
     ? []
     : [
         readOnlyTrouble,
+        shareTrouble,
         spaceTrouble,
         standbyTrouble,
         snapshotTrouble,

@@ -1,5 +1,5 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterError, messageOf, silentLogger } from '#lib';
 import type { Logger, Ms } from '#lib';
@@ -15,6 +15,7 @@ import { notOpen, openDevice, readRecord } from './mirror/copy-record-io.ts';
 import { boundFolder, mountStorage, unmountStorage } from './mounted-storage-io.ts';
 import { isPaused } from './pause-io.ts';
 import { asRuntimeError } from './runtime-error.ts';
+import { openShare, stopServer } from './share/share-files-io.ts';
 import { createDataDisk, whileUnmounted } from './sized/disk-io.ts';
 import { DiskWatcher } from './sized/disk-watcher-io.ts';
 import { SizedVolumeDisks } from './sized/sized-volumes-io.ts';
@@ -119,6 +120,7 @@ class VolumeFolders implements ClusterVolumes {
 
   async open(volume: TaskVolume, signal: AbortSignal): Promise<string> {
     const { volumeId, options, name } = volume;
+    if (volume.isServed) return openShare(volume, signal);
     if (Object.keys(options).length > 0) return this.#mounted(volume, signal);
     try {
       if (volume.isMirrored) await untilOpen(this.#pathOf(volumeId), volume, signal);
@@ -226,6 +228,8 @@ class VolumeFolders implements ClusterVolumes {
   ): Promise<void> {
     const before = await readState(path);
     const state = next(before);
+    // Also for a state that it has already: an earlier attempt may have failed here.
+    if (state.phase !== 'open') await stopServer(basename(path));
     if (JSON.stringify(before) === JSON.stringify(state)) return;
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     if (state.phase === 'receiving' && isInTheWay(before, state.epoch)) await setAside(path);

@@ -10,6 +10,7 @@ import { asRuntimeError } from './runtime-error.ts';
 import { groupScript } from './copy-scripts.ts';
 import { ignoreMissing } from './leftovers-io.ts';
 import { runScript } from './pipe-io.ts';
+import { whileAnswering } from './share/share-files-io.ts';
 import { openInVolume, pathOf } from './subpath-io.ts';
 import type { PathInVolume, TaskMounts } from './task-mounts.ts';
 
@@ -52,10 +53,13 @@ async function pinAt(target: string, subpath: PathInVolume): Promise<void> {
   }
 }
 
+const atRoot = (root: string, work: () => Promise<void>): Promise<void> =>
+  asRuntimeError(() => whileAnswering(root, work));
+
 /** Names the path in errors of the host, which know only descriptors. */
-async function inVolume({ path }: PathInVolume, work: () => Promise<void>): Promise<void> {
+async function inVolume({ root, path }: PathInVolume, work: () => Promise<void>): Promise<void> {
   try {
-    await work();
+    await whileAnswering(root, work);
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     const message = `preparing ${JSON.stringify(path)} in the volume failed: ${messageOf(error)}`;
@@ -97,7 +101,7 @@ export function taskMounts(taskPath: (taskId: string) => string, pinDirectory: s
       }),
 
     giveToGroup: (root, gid, signal) =>
-      asRuntimeError(async () => {
+      atRoot(root, async () => {
         const top = await stat(root);
         if (top.gid === gid) {
           if ((top.mode & groupBits) === groupBits) return;
@@ -108,7 +112,7 @@ export function taskMounts(taskPath: (taskId: string) => string, pinDirectory: s
       }),
 
     openToAll: (root) =>
-      asRuntimeError(async () => {
+      atRoot(root, async () => {
         const { uid, gid, mode } = await stat(root);
         if (uid !== 0 || gid !== 0 || (mode & 0o7777) !== 0o755) return;
         await using entries = await opendir(root);

@@ -4,9 +4,10 @@ import { VolumeSendMode, WorkSendVolume } from '#proto';
 import type { NodeStream, VolumeData } from '#proto';
 import type { VolumeUsers } from '../restic/restic.ts';
 import type { StreamHandler } from '../streams/stream-server.ts';
-import { isFinal } from '../task/task-spec.ts';
+import { isFinal, isStopping } from '../task/task-spec.ts';
 import type { TaskView } from '../task/task-record.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
+import type { ShareUser } from './share/share-keeper.ts';
 
 /** Below the limit for one message. */
 const chunkBytes = 512 << 10;
@@ -16,11 +17,23 @@ export interface VolumeSource {
   readonly currentTasks: () => readonly TaskView[];
 }
 
-/** Whether the task mounts the volume, or may soon. */
+const isActive = (view: TaskView): boolean =>
+  !isFinal(view.status.state) ||
+  [...view.containers.values()].some(({ phase }) => phase === 'running');
+
+/** Whether the task mounts the volume's files on this node, or may soon. */
 export const isMounting = (view: TaskView, volumeId: string): boolean =>
-  view.task.volumes.some((volume) => volume.volumeId === volumeId) &&
-  (!isFinal(view.status.state) ||
-    [...view.containers.values()].some(({ phase }) => phase === 'running'));
+  view.task.volumes.some((volume) => volume.volumeId === volumeId && !volume.isServed) &&
+  isActive(view);
+
+/** The tasks that mount the volume by NFS, or may soon. */
+export const shareUsers = (views: readonly TaskView[], volumeId: string): readonly ShareUser[] =>
+  views.flatMap((view) => {
+    const volume = view.task.volumes.find((one) => one.volumeId === volumeId && one.isServed);
+    if (volume === undefined || !isActive(view)) return [];
+    const isEnding = view.isDropped || isFinal(view.status.state) || isStopping(view.task);
+    return { filesEpoch: volume.filesEpoch, isStopping: isEnding };
+  });
 
 /** Afterwards no task up to this epoch uses the volume. FAILED_PRECONDITION if one still does. `isStaying`: see `VolumeState`. */
 export async function closeVolume(

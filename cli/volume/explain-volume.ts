@@ -1,6 +1,6 @@
 /** The output of `why` for a volume. */
 import type { Ms } from '#lib';
-import { VolumeOperationKind } from '#proto';
+import { VolumeOperationKind, isServed } from '#proto';
 import type { Node, Volume } from '#proto';
 import { nameOf } from '#client/lists';
 import { secondCopyText } from '#spec/mirror-text';
@@ -67,6 +67,7 @@ export function explainVolume(
   const unplaced = isExternal ? 'mounted by each node' : 'on no node until its first task starts';
   const state = [
     nodeId === '' ? unplaced : `on ${hostOf(nodeId)}`,
+    isServed(volume) && 'tasks on any node mount it by NFS',
     usageText(usageOf(volume, context.node(nodeId))),
     second && `second copy: ${second}`,
     standby && `standby copy: ${standby}`,

@@ -20,6 +20,10 @@ export function addStorageFlags(command: Command, size: string): void {
       '--standby-every <duration>',
       'keep a copy on another node, and update it this often, e.g. 10s',
     )
+    .option(
+      '--access <mode>',
+      'one, or many to let tasks on any node mount it by NFS (default one)',
+    )
     .option('--copies <n>', '1, or 2 to have every synced write on a second node, which takes over')
     .option('--compare-every <duration>', 'time between comparisons of two copies (default 168h)');
 }

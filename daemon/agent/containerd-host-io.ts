@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import {
   checkDisks,
   checkMirrors,
+  checkShares,
   hostFiles,
   lazyMirrors,
   openNetworkProbe,
@@ -65,6 +66,7 @@ export const hostChecker =
     ...hostChecks(await tryHost(options), reported),
     await checkDisks(join(options.dataDirectory, 'volumes')),
     await checkMirrors(),
+    await checkShares(),
   ];
 
 export function containerdHost(options: Options, monitor: HostMonitor): MakeAgentHost {

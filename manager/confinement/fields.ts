@@ -189,7 +189,7 @@ export const classifications: ReadonlyMap<string, Classification> = new Map([
   fields(
     proto.VolumeStorage,
     `sizeBytes filesystem snapshotPeriodMs snapshotKeep skipsDeploymentSnapshots standbyPeriodMs
-     resetFields copies comparePeriodMs`,
+     resetFields access copies comparePeriodMs`,
   ),
   fields(
     proto.VolumeBackupPolicy,

@@ -27,7 +27,7 @@ import { TaskIndex } from './task-index.ts';
 import { isRunning, stateOf } from '../tasks/task-state.ts';
 import { isLeaving } from '../tasks/volume-location.ts';
 import { sharedVolumesIn } from '../volumes/sole-writer.ts';
-import { volumeVerdict } from '../volumes/task-verdict.ts';
+import { affectsClients, volumeVerdict } from '../volumes/task-verdict.ts';
 import { isInDeployment } from '../tasks/update-order.ts';
 import { isUpdatePaused, isUpdating } from '../tasks/update-state.ts';
 import { DelayQueue } from '../loops/delay-queue.ts';
@@ -207,6 +207,10 @@ export class ServiceOrchestrator implements LeaderLoop {
         break;
       case 'volume':
         if (event.kind !== 'update' || event.old.nodeId === '') break;
+        if (affectsClients(event.old, event.object))
+          this.#options.store.view((tx) => {
+            for (const { id } of tx.list('node')) this.#dirtyNodes.add(id);
+          });
         if (
           isLeaving(event.object) ||
           event.object.operation?.isStopping === true ||

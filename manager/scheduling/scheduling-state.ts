@@ -127,6 +127,7 @@ export class SchedulingState {
     this.setVolume(object);
     const now = volumes.get(name);
     if (before === undefined) return;
+    if (now?.isServed === true && before.isServed !== true) return this.queue.wakeAll();
     if (before.nodeId === now?.nodeId && before.isFallback === now.isFallback) return;
     if (now === undefined) this.queue.wakeAll();
     else if (now.nodeId !== '') this.wake('volume-moved', now.nodeId);

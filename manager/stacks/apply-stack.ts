@@ -44,6 +44,7 @@ import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
 import { isUpdatePaused } from '../tasks/update-state.ts';
 import { withRestoredCommand } from '../volumes/backup-command.ts';
 import { requireCopies } from '../volumes/require-copies.ts';
+import { requireServable } from '../volumes/served-volumes.ts';
 import { convertedLabel, createVolume, volumeAfter } from '../volumes/write-volume.ts';
 import { isRepeated, isSameManifest, joinNamespace, requireOwnNames } from './namespaces.ts';
 import { deployedStorage, mergedStorage } from './stack-disks.ts';
@@ -185,6 +186,7 @@ class StackWriter {
     if (isSame(next.spec, present.spec)) return UNCHANGED;
     const isRollback = this.#content.rollback !== undefined;
     if (!isRollback) requireCopies(this.#tx, spec.name, storage, present);
+    if (!isRollback) requireServable(this.#tx, spec.name, storage, present);
     this.#tx.update('volume', isRollback ? withRestoredCommand(present, next) : next);
     return UPDATED;
   }

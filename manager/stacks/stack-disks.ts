@@ -55,6 +55,7 @@ export function mergedStorage(
     snapshotKeep,
     skipsDeploymentSnapshots,
     standbyPeriodMs: sourceOf('standby-every', 'standbyPeriodMs').standbyPeriodMs,
+    access: next.access || (deployed?.access ? 'one' : present.access),
     copies: (next.copies || deployed?.copies ? next : present).copies,
     comparePeriodMs: ((next.comparePeriodMs ?? deployed?.comparePeriodMs) === undefined
       ? present

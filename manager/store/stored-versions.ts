@@ -154,6 +154,11 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'Volume.mirror': 8,
   'VolumeOperation.kind=MIRROR': 8,
   'TaskVolume.isMirrored': 8,
+  'VolumeStorage.access': 8,
+  'Volume.filesEpoch': 8,
+  'Volume.shareError': 8,
+  'TaskVolume.isServed': 8,
+  'TaskVolume.filesEpoch': 8,
 };
 
 /** Set by the cluster itself, in fields of stored objects: omitted below this cluster version. */

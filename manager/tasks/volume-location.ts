@@ -1,5 +1,5 @@
 /** Where tasks that mount a volume may run, as the scheduler sees it. */
-import { NodeState, VolumeMovePhase, diskOf, neededDisk } from '#proto';
+import { NodeState, VolumeMovePhase, diskOf, neededDisk, isServed } from '#proto';
 import type { Node, Volume } from '#proto';
 import { operationStates } from '#spec/volume-text';
 import { VolumeIndex } from '#scheduler';
@@ -14,6 +14,10 @@ export function isMountedAnywhere({ spec }: Volume): boolean {
 export function isLeaving({ move }: Volume): boolean {
   return move !== undefined && move.phase === VolumeMovePhase.FINAL;
 }
+
+/** Tasks that mount it by NFS must stop too, since its files get other handles. The second copy has the same ones. */
+export const stopsClients = (volume: Volume): boolean =>
+  volume.operation?.isStopping === true || (isLeaving(volume) && volume.mirror === undefined);
 
 type NodeOf = (id: string) => Node | undefined;
 
@@ -44,7 +48,7 @@ export function spaceClaim(volume: Volume): SpaceClaim | undefined {
     standby?.targetId ?? '',
     mirror?.secondaryId ?? '',
   ].filter((id) => id !== '');
-  return { volumeId, disk: neededDisk(disk, spec?.storage), nodeIds };
+  return { volumeId, disk: neededDisk(disk, spec?.storage), nodeIds, isServed: isServed(volume) };
 }
 
 /** With the claims and locations of these volumes. */
@@ -76,6 +80,8 @@ export function volumeLocation(volume: Volume, nodeOf: NodeOf): VolumeLocation |
   if (nodeId === '') return undefined;
   if (volume.operation?.isStopping === true)
     return { nodeId: '', state: operationStates[volume.operation.kind] };
+  if (isServed(volume) && !stopsClients(volume))
+    return { nodeId, state: `is served by ${nameOf(nodeOf, nodeId)}`, isServed: true };
   const isFallback = volume.failedMoves.length > 0;
   if (!isLeaving(volume)) return { nodeId, state: `is on ${nameOf(nodeOf, nodeId)}`, isFallback };
   const target = move?.nodeId ?? '';

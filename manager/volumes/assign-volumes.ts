@@ -2,13 +2,18 @@
 import { newId } from '#lib';
 import type { Ms, Random } from '#lib';
 import { StackState, TaskVolume, Volume, VolumeSpec } from '#proto';
-import { clusterMountsOf, hasSnapshots, timedSnapshotId } from '#proto';
+import { clusterMountsOf, hasSnapshots, isServed, timedSnapshotId } from '#proto';
 import { clusterVolumesOf, mountDisksOf, mountStorageOf } from '#spec/template/task-templates';
 import type { Node, Task, VolumeStorage } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { WriteTransaction } from '../store/types.ts';
 import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
-import { isLeaving, isMountedAnywhere, volumeIndexOf } from '../tasks/volume-location.ts';
+import {
+  isLeaving,
+  isMountedAnywhere,
+  stopsClients,
+  volumeIndexOf,
+} from '../tasks/volume-location.ts';
 import { withDefaultCopies } from './require-copies.ts';
 import { startEmpty, withPresentDisk } from './volume-changes.ts';
 
@@ -29,10 +34,9 @@ export function assignVolumes(
   const found = names.map((name) => tx.byName('volume', name));
   const isElsewhere = (volume: Volume | undefined): boolean =>
     volume !== undefined &&
-    (isLeaving(volume) ||
-      volume.search !== undefined ||
-      volume.operation?.isStopping === true ||
-      (volume.nodeId !== '' && volume.nodeId !== nodeId));
+    (volume.search !== undefined ||
+      stopsClients(volume) ||
+      (!isServed(volume) && (isLeaving(volume) || ![nodeId, ''].includes(volume.nodeId))));
   if (found.some(isElsewhere)) return undefined;
   const settings = mountStorageOf(task);
   const isPlacing = (volume: Volume | undefined, at: number): boolean =>
@@ -51,7 +55,8 @@ export function assignVolumes(
       volume.nodeId !== '' || isMountedAnywhere(volume) ? volume : startOn(volume, nodeId, node);
     if (present === undefined) tx.create('volume', next);
     else if (next !== present) tx.update('volume', next);
-    const { id: volumeId, epoch, sinceEpoch, isFresh: isNew, spec } = next;
+    const { id: volumeId, epoch, sinceEpoch, isFresh: isNew, spec, filesEpoch } = next;
+    if (isServed(next)) return TaskVolume.create({ name, volumeId, isServed: true, filesEpoch });
     return TaskVolume.create({
       name,
       volumeId,

@@ -1,5 +1,5 @@
 /** Which service a volume belongs to, whether or not the service has a task for it now. */
-import { Task } from '#proto';
+import { Task, isServed } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { Service, ServiceSpec, Volume } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
@@ -35,7 +35,9 @@ export function slotMounting(
 }
 
 /** For a volume without tasks: the task that would mount it next, or one that fits on any node. */
-export function nextUserOf(tx: ReadTransaction, { spec: volume }: Volume): Task {
+export function nextUserOf(tx: ReadTransaction, stored: Volume): Task {
+  if (isServed(stored)) return Task.create();
+  const { spec: volume } = stored;
   for (const service of tx.list('service')) {
     const { id: serviceId, spec, isRemoving } = service;
     const slot = isRemoving ? undefined : slotMounting(service, spec, volume?.name ?? '');

@@ -11,6 +11,7 @@ import {
   hasSnapshots,
   hasTwoCopies,
   isMissing,
+  isServed,
   mirrorCopy,
   wantsTwoCopies,
   MirrorPhase,
@@ -31,6 +32,7 @@ import {
 } from '../tasks/volume-location.ts';
 import { mirrorObstacle } from '#spec/mirror-text';
 import { diskObstacle } from './plan-operation.ts';
+import { servingObstacle } from './served-volumes.ts';
 import {
   adoptCopy,
   adoptMirrorCopy,
@@ -42,6 +44,7 @@ import {
 import {
   companions,
   isUnprepared,
+  usersAndClientsOf,
   usersOf,
   waitingFor,
   withPresentPlacement,
@@ -126,6 +129,7 @@ export function startMove(
     throw refused(
       `node ${hostOf(node)} is drained or paused: choose another one, or run 'tsctl node uncordon ${hostOf(node)}'`,
     );
+  requireCanServe(volume, node);
   const tasks = tasksOf(tx, volume);
   const unfit = tasks.find(
     (task) => isWanted(task) && !acceptsTask(node, withPresentPlacement(tx, task)),
@@ -154,7 +158,7 @@ export function startMove(
     const obstacle = wantsTwoCopies(one) ? mirrorObstacle(node) : undefined;
     if (obstacle !== undefined)
       throw refused(`volume ${nameOf(one)} has two copies, and ${obstacle}`);
-    const isUsed = usersOf(tx, one).length > 0;
+    const isUsed = usersAndClientsOf(tx, one).length > 0;
     const move = VolumeMove.create({
       nodeId: node.id,
       phase: isUsed ? VolumeMovePhase.AHEAD : VolumeMovePhase.FINAL,
@@ -168,8 +172,14 @@ export function startMove(
 
 const tasksOf = (tx: ReadTransaction, volume: Volume): readonly Task[] => [
   ...usersOf(tx, volume),
-  ...waitingFor(tx, volume),
+  ...(isServed(volume) ? [] : waitingFor(tx, volume)),
 ];
+
+function requireCanServe(volume: Volume, node: Node): void {
+  const obstacle = servingObstacle(volume, node);
+  if (obstacle !== undefined)
+    throw refused(`several nodes mount volume ${nameOf(volume)}, and ${obstacle}`);
+}
 
 /** The volume, and the others of its tasks on the same node: a task needs all of them in one place. */
 function movedTogether(tx: ReadTransaction, volume: Volume, tasks: readonly Task[]): Volume[] {
@@ -202,7 +212,9 @@ function requireReplaceable(tx: ReadTransaction, volume: Volume): void {
   const node = tx.get('node', volume.nodeId);
   if (node?.status?.state !== NodeState.READY) return;
   if (volume.operation !== undefined) requireIdle(volume);
-  const user = usersOf(tx, volume).find((task) => !isUnprepared(task) || !isMissing(volume, node));
+  const user = usersAndClientsOf(tx, volume).find(
+    (task) => !isUnprepared(task) || !isMissing(volume, node),
+  );
   if (user !== undefined)
     throw refused(
       `volume ${name} is in use: stop its tasks first, e.g. 'tsctl service scale ${user.serviceName}=0'`,
@@ -217,7 +229,7 @@ function requireLost(tx: ReadTransaction, volume: Volume, standby: Node): void {
     isReady &&
     volume.search === undefined &&
     !isMissing(volume, node) &&
-    usersOf(tx, volume).length > 0
+    usersAndClientsOf(tx, volume).length > 0
   )
     throw refused(
       `volume ${nameOf(volume)} is in use on ${hostOf(node)}, and its standby copy lacks the last writes: run 'tsctl volume move ${nameOf(volume)} ${hostOf(standby)}' instead`,
@@ -300,11 +312,14 @@ export function restoreTarget(tx: ReadTransaction, volume: Volume, nodeRef: stri
   const chosen = nodeRef === '' ? tx.get('node', volume.nodeId) : findNode(tx, nodeRef);
   if (chosen !== undefined && (nodeRef !== '' || chosen.status?.state === NodeState.READY)) {
     requireUsableNode(chosen);
+    requireCanServe(volume, chosen);
     return chosen;
   }
   const open = [...tx.list('node')].filter(
-    ({ status, spec }) =>
-      status?.state === NodeState.READY && spec?.availability === Availability.ACTIVE,
+    (one) =>
+      one.status?.state === NodeState.READY &&
+      one.spec?.availability === Availability.ACTIVE &&
+      servingObstacle(volume, one) === undefined,
   );
   const waiting = waitingFor(tx, volume);
   const disk = diskOf(volume.spec?.storage);

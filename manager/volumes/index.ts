@@ -19,6 +19,7 @@
  * | `snapshot-schedule.ts` | takes snapshots on their schedule |
  * | `plan-standby.ts`, `standby-loop.ts` | decide about standby copies, and update them |
  * | `mirror/` | keeps two copies of a volume, and decides which may go on alone |
+ * | `served-volumes.ts` | finds the tasks and nodes of volumes that several nodes mount |
  * | `volume-jobs.ts`, `node-requests.ts` | the loop under snapshots and standby copies, and their requests to nodes |
  * | `volume-backups.ts` | backs up volumes and checks their repositories on their schedule |
  * | `restic-repositories.ts`, `backup-command.ts` | find a restic repository and its password, and the task for a command |

@@ -4,7 +4,14 @@
  */
 import { humanMemory } from '#lib';
 import type { Ms } from '#lib';
-import { VolumeOperation, VolumeOperationKind, diskOf, heldCopy, isPresent } from '#proto';
+import {
+  VolumeOperation,
+  VolumeOperationKind,
+  diskOf,
+  heldCopy,
+  isPresent,
+  isServed,
+} from '#proto';
 import type { Node, Volume, VolumeDisk } from '#proto';
 
 const { GROW, CONVERT, RESTORE_SNAPSHOT, CLONE, USE_STANDBY } = VolumeOperationKind;
@@ -78,7 +85,9 @@ export function isWithdrawn(volume: Volume): boolean {
 export function endOperation(volume: Volume): Volume {
   const { kind, isStopping } = volume.operation ?? {};
   const wasClosed = isStopping === true && (kind === CONVERT || kind === RESTORE_SNAPSHOT);
-  return { ...volume, operation: undefined, epoch: volume.epoch + (wasClosed ? 1 : 0) };
+  const epoch = volume.epoch + (wasClosed ? 1 : 0);
+  const filesEpoch = wasClosed && isServed(volume) ? epoch : volume.filesEpoch;
+  return { ...volume, operation: undefined, epoch, filesEpoch };
 }
 
 export function failOperation(volume: Volume, error: string, failedAtMs: Ms): Volume {

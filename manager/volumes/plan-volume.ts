@@ -18,6 +18,7 @@ import {
   VolumeOperationKind,
   isMissing,
   isPresent,
+  isServed,
   mirrorCopy,
   wantsTwoCopies,
 } from '#proto';
@@ -33,6 +34,7 @@ import {
   isWithdrawn,
   withReportedDisk,
 } from './plan-operation.ts';
+import { servingObstacle } from './served-volumes.ts';
 import { endangersKept, isLeaving, isMountedAnywhere } from '../tasks/volume-location.ts';
 import {
   abandonMove,
@@ -276,6 +278,7 @@ function chooseTarget(volume: Volume, facts: VolumeFacts): string | undefined {
       if (node === undefined || !isReady(node) || !isTaking(node, facts)) return false;
       if (wantsTwoCopies(volume) && node.description?.volumeReport?.canMirror !== true)
         return false;
+      if (servingObstacle(volume, node) !== undefined) return false;
       return !isPaused(id) && !endangersKept(volume, node);
     });
 }
@@ -290,7 +293,7 @@ function begin(volume: Volume, facts: VolumeFacts): VolumeStep {
   const nodeId = chooseTarget(volume, facts) ?? '';
   // Without a target the tasks of a drained node stop and wait, unless they were sent back to it.
   const hasTasks = userCount > 0 || facts.isNeededElsewhere;
-  if (nodeId === '' && (!hasTasks || failedMoves.length > 0)) return none;
+  if (nodeId === '' && (!hasTasks || failedMoves.length > 0 || isServed(volume))) return none;
   const phase = nodeId !== '' && userCount > 0 ? VolumeMovePhase.AHEAD : VolumeMovePhase.FINAL;
   const move = VolumeMove.create({ nodeId, phase, startedAtMs: nowMs });
   return write({ ...volume, move, isFresh: false });

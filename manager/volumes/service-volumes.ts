@@ -1,12 +1,13 @@
 /** Which services mount which volumes, and of which kind. */
 import { ClusterError } from '#lib';
-import { MountKind, clusterMountsOf, replicasMaxOf } from '#proto';
+import { MountKind, clusterMountsOf, isServed, replicasMaxOf } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { ContainerSpec, Mount, Service, ServiceSpec, TaskSpec, Volume } from '#proto';
 import { invalid } from '#spec/validation';
 import { stackLabel } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
 import { slotMounting } from './claims.ts';
+import { clientsOf } from './served-volumes.ts';
 import { isGlobal, replicasOf } from '../tasks/service-config.ts';
 import { isOnNode } from '../tasks/task-state.ts';
 import { isMountedAnywhere } from '../tasks/volume-location.ts';
@@ -32,8 +33,9 @@ function isMounting(service: Service, spec: TaskSpec | undefined, name: string):
 }
 
 /** Names of the services that mount the volume, or whose tasks still do, ascending. */
-export function servicesMounting(tx: ReadTransaction, { id, nodeId, spec }: Volume): string[] {
-  const users = new Set<string>();
+export function servicesMounting(tx: ReadTransaction, volume: Volume): string[] {
+  const { id, nodeId, spec } = volume;
+  const users = new Set(clientsOf(tx, volume).map(({ serviceName }) => serviceName));
   for (const service of tx.list('service'))
     if (isMounting(service, service.spec?.task, spec?.name ?? ''))
       users.add(service.spec?.name ?? service.id);
@@ -163,7 +165,7 @@ export function resolveVolumes(tx: ReadTransaction, spec: ServiceSpec): ServiceS
     : task;
   for (const mount of clusterMountsOf(resolved)) {
     const volume = volumeOf(mount);
-    const isEverywhere = volume !== undefined && isMountedAnywhere(volume);
+    const isEverywhere = volume !== undefined && (isMountedAnywhere(volume) || isServed(volume));
     if (isGlobal({ spec } as Service) && !isEverywhere)
       throw invalid(
         'spec.task.containers.mounts',

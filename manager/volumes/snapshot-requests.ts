@@ -85,6 +85,7 @@ export function specOfClone(
     standbyPeriodMs: 0,
     resetFields: [],
     copies: 0,
+    access: spec?.storage?.access ?? '',
   };
   const storage = disk && { ...disk, ...none, skipsDeploymentSnapshots };
   return { name, labels, isShared: spec?.isShared === true, storage };

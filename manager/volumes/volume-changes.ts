@@ -13,7 +13,7 @@ import {
   mirrorCopy,
   wantsTwoCopies,
 } from '#proto';
-import { diskOf, hasSnapshots, heldCopy, isMissing, standbyCopy } from '#proto';
+import { diskOf, hasSnapshots, heldCopy, isMissing, isServed, standbyCopy } from '#proto';
 import type { HeldCopy, Node, Volume, VolumeDisk, VolumeMove, VolumeSpec } from '#proto';
 import { isLeaving } from '../tasks/volume-location.ts';
 
@@ -53,6 +53,7 @@ function withData(volume: Volume, nodeId: string, epoch: number): Volume {
     failedMoves: [],
     isFresh: false,
     mirror: undefined,
+    filesEpoch: isServed(volume) ? epoch : 0,
   };
   const { operation } = volume;
   const error = "the volume's data was replaced in the meantime";
@@ -150,7 +151,13 @@ export function resumeMirror(
   const next = withData(volume, nodeId, unusedEpoch(volume, nodes));
   const isSame = nodeId === volume.nodeId && (held?.epoch ?? 0) <= volume.epoch;
   const sinceEpoch = isSame ? volume.sinceEpoch : (held?.epoch ?? next.epoch);
-  return { ...next, sinceEpoch, disk: held?.disk ?? volume.disk, mirror };
+  return {
+    ...next,
+    sinceEpoch,
+    disk: held?.disk ?? volume.disk,
+    mirror,
+    filesEpoch: volume.filesEpoch,
+  };
 }
 
 /** The data is lost, and the next task gets an empty volume. */

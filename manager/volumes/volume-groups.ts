@@ -28,7 +28,9 @@ export function groupsOf(
     if (nodeId === '' || here.length === 1) continue;
     const ids = new Set(here.map(({ id }) => id));
     for (const task of tx.tasksOfNode(nodeId)) {
-      const mounted = task.volumes.filter(({ volumeId }) => ids.has(volumeId));
+      const mounted = task.volumes.filter(
+        ({ volumeId, isServed }) => ids.has(volumeId) && !isServed,
+      );
       const [first = '', ...others] = new Set(mounted.map(({ volumeId }) => leaderOf(volumeId)));
       for (const other of others) leaders.set(other, first);
     }

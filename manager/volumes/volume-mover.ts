@@ -13,6 +13,7 @@ import {
   hasSnapshots,
   needsAnotherPass,
   snapshotId,
+  isServed,
 } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { Task, Volume, VolumeCopy, VolumeOperation } from '#proto';
@@ -42,6 +43,7 @@ import {
   meetingNode,
   needsOtherNode,
   standbyFor,
+  usersAndClientsOf,
   usersOf,
   wasOpened,
 } from './volume-users.ts';
@@ -171,7 +173,7 @@ export class VolumeMover implements LeaderLoop {
     for (const volume of image.list('volume')) {
       this.#awaitsStack ||= Boolean(volume.operation?.stack);
       const waiting = byName.get((volume.spec?.name ?? '').toLowerCase()) ?? [];
-      const tasks = { waiting, users: usersOf(image, volume) };
+      const tasks = { waiting, users: usersAndClientsOf(image, volume) };
       this.#loop.triggerAt(recheckAtMs(image, volume, tasks, clock.now()));
       const reported = { nodes, lastUsed: lastUsed.get(volume.id) };
       const step = await this.#plan(image, volume, tasks, reported, signal);
@@ -216,9 +218,10 @@ export class VolumeMover implements LeaderLoop {
   ): Promise<VolumeStep> {
     const { clock } = this.#options;
     const node = image.get('node', volume.nodeId);
-    const [task] = [...waiting, ...users];
+    // The tasks of a served volume do not decide where it is, and cannot go on without it wherever they are.
+    const [task] = isServed(volume) ? [] : [...waiting, ...users];
     const others = task === undefined ? [] : companions(image, task, volume);
-    const starting = [...waiting, ...(users.every(isUnprepared) ? users : [])];
+    const starting = [...waiting, ...(isServed(volume) || users.every(isUnprepared) ? users : [])];
     const serviceOf = ({ serviceId }: Task) => image.get('service', serviceId);
     const accepting = starting.filter((one) => acceptsEmptyVolume(serviceOf(one)));
     const forStandby = starting.find((one) => acceptsStandby(serviceOf(one)));
@@ -424,7 +427,7 @@ export class VolumeMover implements LeaderLoop {
         if (present?.move === undefined || present.epoch !== epoch) return undefined;
         if (!isSameStep(present.move, move)) return undefined;
         const nowMs = clock.now();
-        const userCount = usersOf(tx, present).length;
+        const userCount = usersAndClientsOf(tx, present).length;
         const attempt = { error: messageOf(failure), isLasting, nowMs, userCount };
         const next = afterFailure(present, present.move, attempt);
         if (next !== present) tx.update('volume', next);

@@ -1,23 +1,33 @@
 /** The tasks that use a volume, or wait for it. */
-import { NodeState, TaskState, isMissing, mountsLocalVolume, standbyCopy } from '#proto';
+import { NodeState, TaskState, isMissing, isServed, mountsLocalVolume, standbyCopy } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
+import { clientsOf } from './served-volumes.ts';
 import type { ImageToPull } from './transfers.ts';
 import { isOnNode, isWaitingForNode, stateOf } from '../tasks/task-state.ts';
 import { isLost } from '../tasks/volume-location.ts';
 
-/** The tasks on the volume's node that have not stopped, also those from before it was converted from a local volume. */
+/**
+ * The tasks on the volume's node that have not stopped, also those from before it was converted from a local volume.
+ * Without those that mount it by NFS.
+ */
 export function usersOf(tx: ReadTransaction, { id, nodeId, spec }: Volume): readonly Task[] {
   if (nodeId === '') return [];
   return [...tx.tasksOfNode(nodeId)].filter(
     (task) =>
       isOnNode(task) &&
-      (task.volumes.some(({ volumeId }) => volumeId === id) ||
+      (task.volumes.some((one) => one.volumeId === id && !one.isServed) ||
         (spec !== undefined && mountsLocalVolume(task.spec, spec.name))),
   );
 }
+
+/** All tasks that have to stop before the volume's files are replaced. */
+export const usersAndClientsOf = (tx: ReadTransaction, volume: Volume): readonly Task[] => [
+  ...usersOf(tx, volume),
+  ...clientsOf(tx, volume),
+];
 
 /** With the placement of its successor: that of a service can change under a running task. */
 export function withPresentPlacement(tx: ReadTransaction, task: Task): Task {
@@ -41,12 +51,13 @@ export function wasOpened(tx: ReadTransaction, { id, nodeId, sinceEpoch }: Volum
   );
 }
 
-/** The task's other volumes that are already on a node. */
+/** The task's other volumes that are already on a node, and have to be on the same one. */
 export function companions(tx: ReadTransaction, task: Task, volume: Volume): readonly Volume[] {
+  if (isServed(volume)) return [];
   return clusterVolumesOf(task)
     .map((name) => tx.byName('volume', name))
     .filter((other) => other !== undefined)
-    .filter(({ id, nodeId }) => id !== volume.id && nodeId !== '');
+    .filter((other) => other.id !== volume.id && other.nodeId !== '' && !isServed(other));
 }
 
 /** The ready node with a standby copy of the volume, if the task could have all its volumes there from one moment. */
@@ -98,7 +109,7 @@ export function needsOtherNode(
   volume: Volume,
   node: Node | undefined,
 ): boolean {
-  if (node === undefined || node.status?.state !== NodeState.READY) return false;
+  if (node?.status?.state !== NodeState.READY || isServed(volume)) return false;
   const meeting = meetingNode(tx, task, volume);
   return (meeting !== undefined && meeting !== volume.nodeId) || !acceptsTask(node, task);
 }

@@ -11,6 +11,7 @@ import { backupKey, objectStoreOf } from './object-store.ts';
 import { diskObstacle, missingDisk } from './plan-operation.ts';
 import { requireCopies, withDefaultCopies } from './require-copies.ts';
 import { passwordOf, recordsAfter } from './restic-repositories.ts';
+import { requireServable } from './served-volumes.ts';
 import { withPresentDisk } from './volume-changes.ts';
 import {
   isSameName,
@@ -53,6 +54,7 @@ export function storeVolume(tx: WriteTransaction, id: string, spec: VolumeSpec):
       `the cluster can have at most ${limits.volumesMax} volumes: remove unused ones with 'tsctl volume prune'`,
     );
   requireNoLocalVolume(tx, spec.name);
+  requireServable(tx, spec.name, spec.storage);
   const storage = spec.storage && withDefaultCopies(tx, spec.storage);
   requireCopies(tx, spec.name, storage);
   tx.create('volume', Volume.create({ id, spec: withBackupNode(tx, { ...spec, storage }) }));
@@ -111,6 +113,7 @@ export function updateVolume(
       `volume ${spec.name} has ${humanMemory(disk.sizeBytes)}, and cannot shrink: restore a backup of it into a smaller volume`,
     );
   requireCopies(tx, spec.name, spec.storage, volume);
+  requireServable(tx, spec.name, spec.storage, volume);
   const next = volumeAfter(tx, volume, spec);
   const [wanted, node] = [missingDisk(next), tx.get('node', nodeId)];
   const neededBytes = (wanted?.sizeBytes ?? 0) - (disk?.sizeBytes ?? 0);

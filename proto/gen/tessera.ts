@@ -24242,19 +24242,22 @@ export const TunnelPeer: MessageCodec<TunnelPeer> = {
 export interface WorkMirrors {
   readonly orders: readonly MirrorOrder[];
   readonly peers: readonly TunnelPeer[];
+  readonly shares: readonly ShareOrder[];
 }
 export const WorkMirrors: MessageCodec<WorkMirrors> = {
   typeName: 'tessera.v1.WorkMirrors',
   fields: [
     { name: 'orders', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => MirrorOrder as MessageCodec<never> },
     { name: 'peers', number: 2, type: 'object', shape: 'list', message: (): MessageCodec<never> => TunnelPeer as MessageCodec<never> },
+    { name: 'shares', number: 10, type: 'object', shape: 'list', message: (): MessageCodec<never> => ShareOrder as MessageCodec<never> },
   ],
   create(init) {
-    return { orders: [], peers: [], ...init };
+    return { orders: [], peers: [], shares: [], ...init };
   },
   write(m, w) {
     for (const v of m.orders) MirrorOrder.write(v, w.uint32(10).fork()).ldelim();
     for (const v of m.peers) TunnelPeer.write(v, w.uint32(18).fork()).ldelim();
+    for (const v of m.shares) ShareOrder.write(v, w.uint32(82).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24273,6 +24276,9 @@ export const WorkMirrors: MessageCodec<WorkMirrors> = {
         case 2:
           m.peers.push(TunnelPeer.read(r, r.uint32() + r.pos));
           break;
+        case 10:
+          m.shares.push(ShareOrder.read(r, r.uint32() + r.pos));
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -24288,19 +24294,22 @@ export const WorkMirrors: MessageCodec<WorkMirrors> = {
 export interface MirrorReports {
   readonly reports: readonly MirrorReport[];
   readonly publicKey: string;
+  readonly shares: readonly ShareReport[];
 }
 export const MirrorReports: MessageCodec<MirrorReports> = {
   typeName: 'tessera.v1.MirrorReports',
   fields: [
     { name: 'reports', number: 1, type: 'object', shape: 'list', message: (): MessageCodec<never> => MirrorReport as MessageCodec<never> },
     { name: 'publicKey', number: 2, type: 'string', shape: 'one' },
+    { name: 'shares', number: 10, type: 'object', shape: 'list', message: (): MessageCodec<never> => ShareReport as MessageCodec<never> },
   ],
   create(init) {
-    return { reports: [], publicKey: '', ...init };
+    return { reports: [], publicKey: '', shares: [], ...init };
   },
   write(m, w) {
     for (const v of m.reports) MirrorReport.write(v, w.uint32(10).fork()).ldelim();
     if (m.publicKey !== '') w.uint32(18).string(m.publicKey);
+    for (const v of m.shares) ShareReport.write(v, w.uint32(82).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -24318,6 +24327,9 @@ export const MirrorReports: MessageCodec<MirrorReports> = {
           break;
         case 2:
           m.publicKey = r.string();
+          break;
+        case 10:
+          m.shares.push(ShareReport.read(r, r.uint32() + r.pos));
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -25874,6 +25886,7 @@ export interface VolumeReport {
   readonly freeBytes: number;
   readonly unsupported: Readonly<Record<string, string>>;
   readonly canMirror: boolean;
+  readonly canShare: boolean;
 }
 export const VolumeReport: MessageCodec<VolumeReport> = {
   typeName: 'tessera.v1.VolumeReport',
@@ -25884,9 +25897,10 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
     { name: 'freeBytes', number: 4, type: 'uint64', shape: 'one' },
     { name: 'unsupported', number: 5, type: 'string', shape: 'map' },
     { name: 'canMirror', number: 6, type: 'bool', shape: 'one' },
+    { name: 'canShare', number: 10, type: 'bool', shape: 'one' },
   ],
   create(init) {
-    return { directory: '', copies: [], filesystems: [], freeBytes: 0, unsupported: {}, canMirror: false, ...init };
+    return { directory: '', copies: [], filesystems: [], freeBytes: 0, unsupported: {}, canMirror: false, canShare: false, ...init };
   },
   write(m, w) {
     if (m.directory !== '') w.uint32(10).string(m.directory);
@@ -25900,6 +25914,7 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
       e.ldelim();
     }
     if (m.canMirror !== false) w.uint32(48).bool(m.canMirror);
+    if (m.canShare !== false) w.uint32(80).bool(m.canShare);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -25929,6 +25944,9 @@ export const VolumeReport: MessageCodec<VolumeReport> = {
           break;
         case 6:
           m.canMirror = r.bool();
+          break;
+        case 10:
+          m.canShare = r.bool();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26961,6 +26979,8 @@ export interface Volume {
   readonly lastSnapshot?: VolumeBackup | undefined;
   readonly failover?: VolumeFailover | undefined;
   readonly mirror?: VolumeMirror | undefined;
+  readonly filesEpoch: number;
+  readonly shareError: string;
   readonly lastCheck?: BackupCheck | undefined;
   readonly commandGrants: readonly Grant[];
 }
@@ -26989,11 +27009,13 @@ export const Volume: MessageCodec<Volume> = {
     { name: 'lastSnapshot', number: 34, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeBackup as MessageCodec<never> },
     { name: 'failover', number: 35, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeFailover as MessageCodec<never> },
     { name: 'mirror', number: 36, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeMirror as MessageCodec<never> },
+    { name: 'filesEpoch', number: 40, type: 'uint32', shape: 'one' },
+    { name: 'shareError', number: 41, type: 'string', shape: 'one' },
     { name: 'lastCheck', number: 50, type: 'object', shape: 'one', message: (): MessageCodec<never> => BackupCheck as MessageCodec<never> },
     { name: 'commandGrants', number: 51, type: 'object', shape: 'list', message: (): MessageCodec<never> => Grant as MessageCodec<never> },
   ],
   create(init) {
-    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, commandGrants: [], ...init };
+    return { id: '', nodeId: '', epoch: 0, oldCopies: [], isRemoving: false, isAutomatic: false, sinceEpoch: 0, isFresh: false, failedMoves: [], replacedAtMs: 0, filesEpoch: 0, shareError: '', commandGrants: [], ...init };
   },
   write(m, w) {
     if (m.id !== '') w.uint32(10).string(m.id);
@@ -27018,6 +27040,8 @@ export const Volume: MessageCodec<Volume> = {
     if (m.lastSnapshot !== undefined) VolumeBackup.write(m.lastSnapshot, w.uint32(274).fork()).ldelim();
     if (m.failover !== undefined) VolumeFailover.write(m.failover, w.uint32(282).fork()).ldelim();
     if (m.mirror !== undefined) VolumeMirror.write(m.mirror, w.uint32(290).fork()).ldelim();
+    if (m.filesEpoch !== 0) w.uint32(320).uint32(m.filesEpoch);
+    if (m.shareError !== '') w.uint32(330).string(m.shareError);
     if (m.lastCheck !== undefined) BackupCheck.write(m.lastCheck, w.uint32(402).fork()).ldelim();
     for (const v of m.commandGrants) Grant.write(v, w.uint32(410).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
@@ -27098,6 +27122,12 @@ export const Volume: MessageCodec<Volume> = {
         case 36:
           m.mirror = VolumeMirror.read(r, r.uint32() + r.pos);
           break;
+        case 40:
+          m.filesEpoch = r.uint32();
+          break;
+        case 41:
+          m.shareError = r.string();
+          break;
         case 50:
           m.lastCheck = BackupCheck.read(r, r.uint32() + r.pos);
           break;
@@ -27172,6 +27202,7 @@ export interface VolumeStorage {
   readonly resetFields: readonly string[];
   readonly copies: number;
   readonly comparePeriodMs?: number | undefined;
+  readonly access: string;
 }
 export const VolumeStorage: MessageCodec<VolumeStorage> = {
   typeName: 'tessera.v1.VolumeStorage',
@@ -27185,9 +27216,10 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
     { name: 'resetFields', number: 7, type: 'string', shape: 'list' },
     { name: 'copies', number: 8, type: 'uint32', shape: 'one' },
     { name: 'comparePeriodMs', number: 9, type: 'uint64', shape: 'one' },
+    { name: 'access', number: 20, type: 'string', shape: 'one' },
   ],
   create(init) {
-    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, resetFields: [], copies: 0, ...init };
+    return { sizeBytes: 0, filesystem: '', snapshotPeriodMs: 0, snapshotKeep: 0, skipsDeploymentSnapshots: false, standbyPeriodMs: 0, resetFields: [], copies: 0, access: '', ...init };
   },
   write(m, w) {
     if (m.sizeBytes !== 0) w.uint32(8).uint64(safe(m.sizeBytes, 'sizeBytes'));
@@ -27199,6 +27231,7 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
     for (const v of m.resetFields) w.uint32(58).string(v);
     if (m.copies !== 0) w.uint32(64).uint32(m.copies);
     if (m.comparePeriodMs !== undefined) w.uint32(72).uint64(safe(m.comparePeriodMs, 'comparePeriodMs'));
+    if (m.access !== '') w.uint32(162).string(m.access);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -27237,6 +27270,9 @@ export const VolumeStorage: MessageCodec<VolumeStorage> = {
           break;
         case 9:
           m.comparePeriodMs = toSafe(r.uint64(), 'comparePeriodMs');
+          break;
+        case 20:
+          m.access = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -28034,6 +28070,8 @@ export interface TaskVolume {
   readonly disk?: VolumeDisk | undefined;
   readonly snapshot: string;
   readonly isMirrored: boolean;
+  readonly isServed: boolean;
+  readonly filesEpoch: number;
 }
 export const TaskVolume: MessageCodec<TaskVolume> = {
   typeName: 'tessera.v1.TaskVolume',
@@ -28047,9 +28085,11 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     { name: 'disk', number: 30, type: 'object', shape: 'one', message: (): MessageCodec<never> => VolumeDisk as MessageCodec<never> },
     { name: 'snapshot', number: 31, type: 'string', shape: 'one' },
     { name: 'isMirrored', number: 32, type: 'bool', shape: 'one' },
+    { name: 'isServed', number: 40, type: 'bool', shape: 'one' },
+    { name: 'filesEpoch', number: 41, type: 'uint32', shape: 'one' },
   ],
   create(init) {
-    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, snapshot: '', isMirrored: false, ...init };
+    return { name: '', volumeId: '', epoch: 0, options: {}, isNew: false, sinceEpoch: 0, snapshot: '', isMirrored: false, isServed: false, filesEpoch: 0, ...init };
   },
   write(m, w) {
     if (m.name !== '') w.uint32(10).string(m.name);
@@ -28066,6 +28106,8 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
     if (m.disk !== undefined) VolumeDisk.write(m.disk, w.uint32(242).fork()).ldelim();
     if (m.snapshot !== '') w.uint32(250).string(m.snapshot);
     if (m.isMirrored !== false) w.uint32(256).bool(m.isMirrored);
+    if (m.isServed !== false) w.uint32(320).bool(m.isServed);
+    if (m.filesEpoch !== 0) w.uint32(328).uint32(m.filesEpoch);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -28104,6 +28146,12 @@ export const TaskVolume: MessageCodec<TaskVolume> = {
           break;
         case 32:
           m.isMirrored = r.bool();
+          break;
+        case 40:
+          m.isServed = r.bool();
+          break;
+        case 41:
+          m.filesEpoch = r.uint32();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -38685,6 +38733,146 @@ export const AcmeSpec: MessageCodec<AcmeSpec> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return AcmeSpec.read(r, r.len);
+  },
+};
+
+export interface ShareOrder {
+  readonly volumeId: string;
+  readonly filesEpoch: number;
+  readonly serverId: string;
+  readonly clientIds: readonly string[];
+  readonly name: string;
+  readonly epoch: number;
+  readonly sinceEpoch: number;
+  readonly isMirrored: boolean;
+  readonly newSizeBytes: number;
+}
+export const ShareOrder: MessageCodec<ShareOrder> = {
+  typeName: 'tessera.v1.ShareOrder',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'filesEpoch', number: 2, type: 'uint32', shape: 'one' },
+    { name: 'serverId', number: 3, type: 'string', shape: 'one' },
+    { name: 'clientIds', number: 4, type: 'string', shape: 'list' },
+    { name: 'name', number: 5, type: 'string', shape: 'one' },
+    { name: 'epoch', number: 6, type: 'uint32', shape: 'one' },
+    { name: 'sinceEpoch', number: 7, type: 'uint32', shape: 'one' },
+    { name: 'isMirrored', number: 8, type: 'bool', shape: 'one' },
+    { name: 'newSizeBytes', number: 9, type: 'uint64', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', filesEpoch: 0, serverId: '', clientIds: [], name: '', epoch: 0, sinceEpoch: 0, isMirrored: false, newSizeBytes: 0, ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.filesEpoch !== 0) w.uint32(16).uint32(m.filesEpoch);
+    if (m.serverId !== '') w.uint32(26).string(m.serverId);
+    for (const v of m.clientIds) w.uint32(34).string(v);
+    if (m.name !== '') w.uint32(42).string(m.name);
+    if (m.epoch !== 0) w.uint32(48).uint32(m.epoch);
+    if (m.sinceEpoch !== 0) w.uint32(56).uint32(m.sinceEpoch);
+    if (m.isMirrored !== false) w.uint32(64).bool(m.isMirrored);
+    if (m.newSizeBytes !== 0) w.uint32(72).uint64(safe(m.newSizeBytes, 'newSizeBytes'));
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ShareOrder.write, m);
+  },
+  read(r, end) {
+    const m = ShareOrder.create() as Mutable<ShareOrder>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.filesEpoch = r.uint32();
+          break;
+        case 3:
+          m.serverId = r.string();
+          break;
+        case 4:
+          m.clientIds.push(r.string());
+          break;
+        case 5:
+          m.name = r.string();
+          break;
+        case 6:
+          m.epoch = r.uint32();
+          break;
+        case 7:
+          m.sinceEpoch = r.uint32();
+          break;
+        case 8:
+          m.isMirrored = r.bool();
+          break;
+        case 9:
+          m.newSizeBytes = toSafe(r.uint64(), 'newSizeBytes');
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ShareOrder;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ShareOrder.read(r, r.len);
+  },
+};
+
+export interface ShareReport {
+  readonly volumeId: string;
+  readonly isMounted: boolean;
+  readonly error: string;
+}
+export const ShareReport: MessageCodec<ShareReport> = {
+  typeName: 'tessera.v1.ShareReport',
+  fields: [
+    { name: 'volumeId', number: 1, type: 'string', shape: 'one' },
+    { name: 'isMounted', number: 2, type: 'bool', shape: 'one' },
+    { name: 'error', number: 3, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { volumeId: '', isMounted: false, error: '', ...init };
+  },
+  write(m, w) {
+    if (m.volumeId !== '') w.uint32(10).string(m.volumeId);
+    if (m.isMounted !== false) w.uint32(16).bool(m.isMounted);
+    if (m.error !== '') w.uint32(26).string(m.error);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(ShareReport.write, m);
+  },
+  read(r, end) {
+    const m = ShareReport.create() as Mutable<ShareReport>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.volumeId = r.string();
+          break;
+        case 2:
+          m.isMounted = r.bool();
+          break;
+        case 3:
+          m.error = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as ShareReport;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return ShareReport.read(r, r.len);
   },
 };
 

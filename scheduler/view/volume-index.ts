@@ -9,6 +9,8 @@ export interface VolumeLocation {
   readonly state: string;
   /** A move has failed: tasks start on the node even if it is drained or paused, or has NoSchedule taints. */
   readonly isFallback?: boolean;
+  /** The node serves it, so that tasks may run on others too. */
+  readonly isServed?: boolean;
 }
 
 export interface SpaceClaim {
@@ -16,6 +18,8 @@ export interface SpaceClaim {
   readonly disk: NeededDisk;
   /** The nodes that have a copy of it, or are about to get one. */
   readonly nodeIds: readonly string[];
+  /** Its tasks need a node with NFS. */
+  readonly isServed?: boolean;
 }
 
 /** What the node reports as reserved for the volume. */
@@ -43,7 +47,10 @@ export class VolumeIndex {
 
   /** The first of the volumes that the node does not have. */
   missing(nodeId: string, names: readonly string[]): string | undefined {
-    return names.find((name) => (this.get(name)?.nodeId ?? nodeId) !== nodeId);
+    return names.find((name) => {
+      const location = this.get(name);
+      return location !== undefined && location.isServed !== true && location.nodeId !== nodeId;
+    });
   }
 
   /** Returns the earlier claim. */
@@ -82,6 +89,8 @@ export class VolumeIndex {
     let neededBytes = 0;
     for (const name of names) {
       const claim = this.#claims.get(name.toLowerCase());
+      if (claim?.isServed === true && report?.canShare !== true)
+        return `node(s) lacked NFS for volume ${name}`;
       const disk = claim?.disk ?? created.get(name);
       const isSettled = this.get(name) !== undefined || claim?.nodeIds.includes(node.id) === true;
       if (disk === undefined || isSettled) continue;

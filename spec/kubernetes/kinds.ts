@@ -26,7 +26,7 @@ export const otherKinds: SupportTable = {
   ControllerRevision: idle(),
   Event: idle(),
   StorageClass: ignored(
-    'tessera-btrfs and tessera-ext4 are built in, and other classes are folders',
+    'tessera-btrfs, tessera-ext4 and tessera-shared are built in, and other classes are folders',
   ),
   LimitRange: ignored('set requests and limits on the containers'),
   ResourceQuota: ignored('namespaces have no quotas'),

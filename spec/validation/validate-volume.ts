@@ -102,6 +102,10 @@ export function validateStorage(field: string, storage: VolumeStorage): void {
     throw invalid(field, `--filesystem ${quoted(filesystem)}: use btrfs or ext4`);
   if (filesystem === 'ext4' && snapshotPeriodMs + standbyPeriodMs > 0)
     throw invalid(field, 'ext4 has no snapshots: --snapshot-every and --standby-every need btrfs');
+  if (!['', 'one', 'many'].includes(storage.access))
+    throw invalid(field, `--access ${quoted(storage.access)}: use one or many`);
+  if (filesystem === 'ext4' && storage.access === 'many')
+    throw invalid(field, '--access many needs btrfs, whose backups do not have to pause the tasks');
   const { resetFields } = storage;
   if (resetFields.length > 3 || resetFields.some((one) => !storageFields.includes(one)))
     throw invalid(field, 'reset_fields: use snapshot-every, deployment-snapshots or standby-every');
@@ -161,6 +165,8 @@ export function checkedVolumeSpec(spec: VolumeSpec | undefined): VolumeSpec {
     if (Object.keys(options).length > 0)
       throw invalid('spec.storage', '--size cannot be combined with --opt');
     validateStorage('spec.storage', given.storage);
+    if (given.storage.access === 'many' && given.backup?.command)
+      throw invalid('spec.backup', '--backup-command cannot be combined with --access many');
   }
   return { ...given, driver };
 }

@@ -8,7 +8,7 @@ import type { NetworkView } from '../view/view.ts';
 import { bridgePrefix } from '../overlay/names.ts';
 import { isEncrypted, isOverlay } from '../overlay/network-plan.ts';
 import { tunnelPrefix } from '../wireguard/tunnel-address.ts';
-import { volumeTunnel } from '../../volumes/mirror/addresses.ts';
+import { volumeLinkPrefix } from '../../volumes/mirror/addresses.ts';
 import type { Hook } from './foreign-table.ts';
 
 /** Device names; a trailing `*` matches any suffix. */
@@ -41,7 +41,7 @@ export function acceptRulesOf(
 ): AcceptRules {
   const bridges = [overlayBridges, defaultBridge];
   const volumes = dataPaths.some(({ portMin }) => portMin === volumeTunnelPort)
-    ? [volumeTunnel]
+    ? [`${volumeLinkPrefix}*`]
     : [];
   return {
     prerouting: [{ from: overlayBridges }],

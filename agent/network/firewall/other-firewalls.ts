@@ -2,7 +2,7 @@ import { CoalescingTimer, messageOf } from '#lib';
 import type { Clock, Counter, Logger, Metrics, Ms } from '#lib';
 import { dataPathPortDefault, volumeTunnelPort } from '#proto';
 import type { OnTableWritten } from '../../host/problems/rejected-tables.ts';
-import { volumeTunnel } from '../../volumes/mirror/addresses.ts';
+import { volumeLinkPrefix } from '../../volumes/mirror/addresses.ts';
 import type { NetworkConsumer } from '../view/consumer.ts';
 import type { NetworkView } from '../view/view.ts';
 import type { FirewallHost, ForeignTable } from './firewall-host.ts';
@@ -259,7 +259,7 @@ function firewalldChange(
   const zoneRules = chains.get('filter_INPUT_ZONES')?.rules ?? [];
   const isThere = change === 'remove';
   const hasTunnel = isThere || dataPaths.some(({ portMin }) => portMin === volumeTunnelPort);
-  const interfaces = [...devices, ...(hasTunnel ? [volumeTunnel] : [])]
+  const interfaces = [...devices, ...(hasTunnel ? [`${volumeLinkPrefix}+`] : [])]
     .filter((device) => zoneRules.some((rule) => isOf(rule, device)) === isThere)
     .map((device) => `--${change}-interface=${device}`);
   const ports = new Set(dataPaths.map(portOf));

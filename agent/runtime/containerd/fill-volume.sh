@@ -6,6 +6,8 @@ set -eu
 mount --bind "$1" "$1"
 mount -o remount,bind,nosymfollow "$1"
 cd "$1"
+# Opening it makes NFS look for the changes of other nodes.
+true <.
 if [ ! -e .tessera-whole ]; then
   rm -rf .tessera-part
   [ -z "$(ls -A)" ] || exit 0

@@ -11,6 +11,7 @@ import { ConcurrencyLimiter } from '../../concurrency-limiter.ts';
 import type { VolumeContent } from '../port.ts';
 import { runCommand } from '../../host/command-io.ts';
 import { askFileSystem } from '../../host/mounts-io.ts';
+import { isInShare } from '../../volumes/share/share-folder.ts';
 import { layersOf, locateInImage } from './image-files-io.ts';
 
 /** Concurrent copies: more only slow down the disk. */
@@ -64,7 +65,8 @@ export class VolumeFiller {
         '--fork',
         '--kill-child',
         'flock',
-        dirname(path),
+        // Only the lock of a file counts on other nodes too.
+        isInShare(path) ? `${dirname(path)}/fill.lock` : dirname(path),
       ],
       ...['sh', '-c', script, 'fill', path, folder, names, this.#mountPoint, inImage],
     ];

@@ -3,9 +3,12 @@
  * has kept for too long can never connect to that of another volume.
  */
 import { hash32 } from '#lib';
+import type { ShareOrder } from '#proto';
 
 /** Not `tswg...`: the overlay's rules let only VXLAN through those. */
 export const volumeTunnel = 'tsdisk0';
+/** The names of the tunnel, and of the links to this host's NFS servers, begin with it. */
+export const volumeLinkPrefix = 'tsdisk';
 
 /** RFC 4193. 40 bits for the node and 40 for the volume follow. */
 const prefix = 'fd5c7a1e93b5';
@@ -28,3 +31,10 @@ export const networkOf = (nodeId: string): string => `${format(prefix + hashOf(n
 
 export const addressOf = (nodeId: string, volumeId: string): string =>
   format(prefix + hashOf(nodeId) + hashOf(volumeId));
+
+/** Of the NFS server, on whichever node that is. Clients of other files must never reach it, hence the epoch. */
+export const serverAddressOf = ({
+  volumeId,
+  filesEpoch,
+}: Pick<ShareOrder, 'volumeId' | 'filesEpoch'>): string =>
+  format(prefix + hashOf(`server ${filesEpoch}`) + hashOf(volumeId));

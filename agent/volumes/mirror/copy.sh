@@ -59,6 +59,10 @@ kill)
   # First, so that no container can start with it any more.
   unmount --lazy
   await is_unmounted || { echo "$device is still mounted" >&2; exit 1; }
+  # The clients of its NFS server get no more answers, and repeat their writes with the next one.
+  link=${folder##*/}
+  link=tsdisk${link:0:9}
+  [ ! -e "/sys/class/net/$link" ] || ip link delete dev "$link"
   # A killed process that waits for a frozen write stays in the list, but it never returns to its program.
   killed=' '
   while :; do

@@ -1,13 +1,18 @@
 /** Loads the code for copies when this host gets its first one. */
 import { existsSync } from 'node:fs';
 import type { Basics } from '#lib';
+import type { ShareHostOptions } from '../share/share-host-io.ts';
+import type { ShareKeeperOptions } from '../share/share-keeper.ts';
 import type { MirrorHostOptions } from './mirror-host-io.ts';
 import type { MirrorKeeper, MirrorKeeperOptions } from './mirror-keeper.ts';
 
 export type Mirrors = Pick<MirrorKeeper, 'start' | 'follow' | 'forget' | 'leave' | 'stop'>;
 
 export type MakeMirrors = (
-  options: Pick<MirrorKeeperOptions, 'isUsed' | 'hasSession'> & Pick<MirrorHostOptions, 'onChange'>,
+  options: Pick<MirrorKeeperOptions, 'isUsed' | 'hasSession'> &
+    Pick<MirrorHostOptions, 'onChange'> &
+    Pick<ShareKeeperOptions, 'usersOf'> &
+    Pick<ShareHostOptions, 'volumes'>,
 ) => Mirrors;
 
 export const lazyMirrors =
@@ -16,9 +21,19 @@ export const lazyMirrors =
     const options = { ...host, ...agent, log: host.log.child({ module: 'copies' }) };
     let loaded: Promise<MirrorKeeper> | undefined;
     const keeper = (): Promise<MirrorKeeper> =>
-      (loaded ??= Promise.all([import('./mirror-keeper.ts'), import('./mirror-host-io.ts')]).then(
-        ([{ MirrorKeeper }, { mirrorHost }]) =>
-          new MirrorKeeper({ ...options, ...mirrorHost(options) }),
+      (loaded ??= Promise.all([
+        import('./mirror-keeper.ts'),
+        import('./mirror-host-io.ts'),
+        import('../share/share-keeper.ts'),
+        import('../share/share-host-io.ts'),
+      ]).then(
+        ([{ MirrorKeeper }, { mirrorHost }, { ShareKeeper }, { shareHost }]) =>
+          new MirrorKeeper({
+            ...options,
+            ...mirrorHost(options),
+            makeShares: (onReport) =>
+              new ShareKeeper({ ...options, host: shareHost(options), onReport }),
+          }),
       ));
     const ifUsed = async (call: (one: MirrorKeeper) => Promise<void>): Promise<void> => {
       if (loaded !== undefined || existsSync(host.runDirectory)) await call(await keeper());

@@ -2,6 +2,7 @@
 import { ClusterError, Wakeup, messageOf, sleep } from '#lib';
 import type { Basics, Ms } from '#lib';
 import { MirrorOrder, MirrorReports, MirrorRole, VolumeMirror, WorkMirrors } from '#proto';
+import type { ShareKeeper } from '../share/share-keeper.ts';
 import { CopyFollower } from './copy-follower.ts';
 import type { FollowerOptions } from './copy-follower.ts';
 import type { MirrorHost } from './ports.ts';
@@ -14,7 +15,10 @@ const takeDown = { tries: 100, pauseMs: 200 } as const;
 export interface MirrorKeeperOptions
   extends Basics,
     MirrorHost,
-    Pick<FollowerOptions, 'nodeId' | 'isUsed' | 'hasSession'> {}
+    Pick<FollowerOptions, 'nodeId' | 'isUsed' | 'hasSession'> {
+  /** For the volumes that several nodes mount, whose orders come with the others. */
+  readonly makeShares?: (onReport: () => void) => ShareKeeper;
+}
 
 export class MirrorKeeper {
   readonly #options: MirrorKeeperOptions;
@@ -24,12 +28,14 @@ export class MirrorKeeper {
   readonly #listeners = new Set<Wakeup>();
   readonly #tunnelWakeup = new Wakeup();
   readonly #abort = new AbortController();
+  readonly #shares: ShareKeeper | undefined;
   #work: WorkMirrors | undefined;
   #tunnel = { publicKey: '', error: '' };
   #tunnelEnded: Promise<void> | undefined;
 
   constructor(options: MirrorKeeperOptions) {
     this.#options = options;
+    this.#shares = options.makeShares?.(() => this.#changed());
   }
 
   /** Continues with the orders of an earlier process. */
@@ -59,8 +65,10 @@ export class MirrorKeeper {
     const { clock, drbd } = this.#options;
     if (this.#work !== undefined) {
       const orders = this.#work.orders.filter((order) => order.volumeId !== volumeId);
-      this.#take({ ...this.#work, orders });
+      const shares = this.#work.shares.filter((order) => order.volumeId !== volumeId);
+      this.#take({ ...this.#work, orders, shares });
     }
+    await this.#shares?.forget(volumeId);
     await this.#stopping.get(volumeId);
     if ((await drbd.status(volumeId)) === undefined) return;
     const mirror = VolumeMirror.create({ sinceEpoch: 2 ** 32 - 1 });
@@ -75,6 +83,7 @@ export class MirrorKeeper {
 
   /** For a node that leaves the cluster. The files stay. */
   async leave(): Promise<void> {
+    await this.#shares?.leave();
     const ids = [...this.#followers.keys()];
     await Promise.all(ids.map((volumeId) => this.forget(volumeId)));
     const hadTunnel = this.#tunnelEnded !== undefined;
@@ -84,6 +93,7 @@ export class MirrorKeeper {
 
   /** Replication goes on. */
   async stop(): Promise<void> {
+    this.#shares?.stop();
     this.#abort.abort(new ClusterError('CANCELLED', 'the agent is stopping'));
     const followers = [...this.#followers.values()].map((follower) => follower.stop());
     await Promise.all([...followers, ...this.#stopping.values(), this.#tunnelEnded]);
@@ -112,6 +122,7 @@ export class MirrorKeeper {
       if (known !== undefined) known.follow(order);
       else this.#followers.set(id, new CopyFollower(options, order, this.#stopping.get(id)));
     }
+    this.#shares?.follow(work.shares);
     this.#tunnelEnded ??= this.#keepTunnel();
     this.#tunnelWakeup.trigger();
   }
@@ -125,7 +136,7 @@ export class MirrorKeeper {
     const reports = [...this.#followers.values()]
       .flatMap(({ report }) => report ?? [])
       .map((report) => (report.error === '' && report.isSettled ? { ...report, error } : report));
-    return MirrorReports.create({ reports, publicKey });
+    return MirrorReports.create({ reports, publicKey, shares: this.#shares?.reports ?? [] });
   }
 
   /** Apart from the copies: a primary that is alone needs no tunnel. */
@@ -138,7 +149,11 @@ export class MirrorKeeper {
       await this.#tunnelWakeup.wait(signal).catch(() => undefined);
       const work = this.#work;
       if (signal.aborted || work === undefined) return;
-      const text = JSON.stringify([work.peers, work.orders.map(({ volumeId }) => volumeId)]);
+      const text = JSON.stringify([
+        work.peers,
+        work.orders.map(({ volumeId }) => volumeId),
+        work.shares,
+      ]);
       if (text === applied.text && clock.monotonic() < applied.untilMs) continue;
       const before = this.#tunnel;
       this.#tunnel = await tunnel.apply(work).then(

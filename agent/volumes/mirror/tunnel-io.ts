@@ -17,14 +17,15 @@ export function kernelTunnel(
   const act = (action: string, ...args: readonly string[]): Promise<string> =>
     run(what, ['bash', '--norc', '-c', script, 'tunnel', action, volumeTunnel, ...args]);
   return {
-    async apply({ orders, peers }) {
+    async apply({ orders, peers, shares }) {
       onAddress(peers.find((peer) => peer.nodeId === nodeId)?.address ?? '');
       if (peers.length === 0) return act('down').then(() => '');
       const others = peers.filter((peer) => peer.nodeId !== nodeId);
-      const addresses = orders.map(({ volumeId }) => addressOf(nodeId, volumeId));
+      const ids = new Set([...orders, ...shares].map(({ volumeId }) => volumeId));
+      const addresses = [...ids].map((volumeId) => addressOf(nodeId, volumeId));
       const settings = [String(volumeTunnelPort), tunnelNetwork, others[0]?.address ?? ''];
       const [publicKey = '', ...rows] = (await act('up', ...settings, ...addresses)).split('\n');
-      const changes = peerArguments(others, rows.join('\n'));
+      const changes = peerArguments(others, rows.join('\n'), shares);
       if (changes.length > 0) await run(what, ['wg', 'set', volumeTunnel, ...changes]);
       return publicKey;
     },

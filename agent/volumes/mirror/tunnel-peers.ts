@@ -1,11 +1,15 @@
 /** Turns the peers that the tunnel should have into arguments of `wg set`. Pure. */
 import { parseIpAddress } from '#lib';
 import { volumeTunnelPort } from '#proto';
-import type { TunnelPeer } from '#proto';
-import { networkOf } from './addresses.ts';
+import type { ShareOrder, TunnelPeer } from '#proto';
+import { networkOf, serverAddressOf } from './addresses.ts';
 
 /** `present`: the output of `wg show DEVICE allowed-ips`. A peer whose key the leader does not know keeps its last one. */
-export function peerArguments(peers: readonly TunnelPeer[], present: string): readonly string[] {
+export function peerArguments(
+  peers: readonly TunnelPeer[],
+  present: string,
+  shares: readonly ShareOrder[] = [],
+): readonly string[] {
   const rows = present
     .split('\n')
     .filter((line) => line !== '')
@@ -16,7 +20,8 @@ export function peerArguments(peers: readonly TunnelPeer[], present: string): re
     const family = parseIpAddress(address)?.family;
     if (key === undefined || family === undefined) return [];
     const endpoint = `${family === 6 ? `[${address}]` : address}:${volumeTunnelPort}`;
-    return [{ key, settings: ['endpoint', endpoint, 'allowed-ips', network] }];
+    const served = shares.filter(({ serverId }) => serverId === nodeId).map(serverAddressOf);
+    return [{ key, settings: ['endpoint', endpoint, 'allowed-ips', [network, ...served].join()] }];
   });
   const gone = rows.filter(([key]) => !wanted.some((peer) => peer.key === key));
   return [

@@ -15,19 +15,23 @@ up)
 table ip6 tessera_volumes {
   chain prerouting {
     type filter hook prerouting priority raw - 10
-    iifname "$device" notrack accept
+    iifname "tsdisk*" notrack accept
     iifname != "lo" ip6 daddr $network drop
     iifname != "lo" ip6 saddr $network drop
   }
   chain forward {
     type filter hook forward priority filter - 10
-    iifname "$device" drop
-    oifname "$device" drop
+    iifname "tsdisk*" drop
+    oifname "tsdisk*" drop
+  }
+  chain shares {
+    comment "filled when the host mounts a volume of another"
   }
   chain output {
     type filter hook output priority raw - 10
     ip6 daddr != $network accept
     meta l4proto ipv6-icmp meta skuid 0 accept
+    meta skuid 0 tcp dport 2049 jump shares
     meta skuid >= 0 drop
     oifname != { "$device", "lo" } drop
     notrack

@@ -10,6 +10,7 @@ import type { HeldCopy, VolumeReport } from '#proto';
 import { isMounted, mountPoints } from '../../host/mounts-io.ts';
 import { roomForDisks } from '../disk-space-io.ts';
 import { whyNoMirrors } from '../mirror/mirror-check-io.ts';
+import { whyNoShares } from '../share/share-check-io.ts';
 import { namesIn } from '../volume-folder-io.ts';
 import {
   filesystems,
@@ -89,10 +90,12 @@ export class DiskWatcher {
       this.#free = { bytes, reservedBytes };
     const unsupported = await this.#unsupportedFilesystems();
     const drbd = await whyNoMirrors();
+    const nfs = await whyNoShares();
     return {
       ...report,
       copies,
-      unsupported: drbd === undefined ? unsupported : { ...unsupported, drbd },
+      unsupported: { ...unsupported, ...(drbd && { drbd }), ...(nfs && { nfs }) },
+      canShare: nfs === undefined,
       canMirror: drbd === undefined,
       filesystems: filesystems.filter((name) => !(name in unsupported)),
       freeBytes: this.#free.bytes,

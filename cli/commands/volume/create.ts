@@ -47,6 +47,7 @@ export const command: CommandModule = {
       'tsctl volume create --size 20G db',
       'tsctl volume create --size 20G --snapshot-every 1h --standby-every 10s db',
       'tsctl volume create --size 20G --copies 2 db',
+      'tsctl volume create --size 20G --access many uploads',
       'tsctl volume create --shared uploads',
       'tsctl volume create --backup-every 24h --backup-to host1:/srv/backups db',
       'tsctl volume create -o type=nfs -o o=addr=192.168.1.5 -o device=:/media media',

@@ -108,6 +108,8 @@ function pretty(
     ['Labels', pairs(spec?.labels)],
     ['Options', pairs(spec?.options)],
     ['Shared', spec?.isShared === true ? 'yes' : ''],
+    ['Access', spec?.storage?.access === 'many' ? 'many: tasks on any node mount it by NFS' : ''],
+    ['NFS error', volume.shareError],
     ['Node', search === undefined ? placeOf(volume, hostnames) : unlocated],
     ['Data', missing && `missing: mount its disk, put ${missing} back, or see 'tsctl why SERVICE'`],
     ...storageLines(volume, nodes, hostnames, nowMs),

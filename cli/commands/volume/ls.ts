@@ -79,6 +79,8 @@ export const command: CommandModule = {
       const hasBackups = volumes.some(({ spec }) => spec?.backup !== undefined);
       const hasSizes = volumes.some(({ spec, disk }) => (disk ?? spec?.storage) !== undefined);
       const hasStandbys = volumes.some(({ spec }) => Boolean(spec?.storage?.standbyPeriodMs));
+      const hasAccess = volumes.some(({ spec }) => spec?.storage?.access === 'many');
+      const access = ({ volume }: Listed): string => volume.spec?.storage?.access || 'one';
       const byId = new Map(nodes.map((node) => [node.id, node]));
       const size = ({ volume }: Listed): string =>
         usageText(usageOf(volume, byId.get(volume.nodeId)));
@@ -114,6 +116,7 @@ export const command: CommandModule = {
           ...(hasSizes ? ['SIZE'] : []),
           ...(hasStandbys ? ['STANDBY'] : []),
           ...(hasSeconds ? ['SECOND COPY'] : []),
+          ...(hasAccess ? ['ACCESS'] : []),
         ],
         items: filtered(all, options.filter, {
           name: (one, value) => name(one).includes(value),
@@ -133,6 +136,7 @@ export const command: CommandModule = {
           ...(hasSizes ? [size(one)] : []),
           ...(hasStandbys ? [standby(one)] : []),
           ...(hasSeconds ? [second(one)] : []),
+          ...(hasAccess ? [access(one)] : []),
         ],
         id: name,
         name,
@@ -147,6 +151,7 @@ export const command: CommandModule = {
           Size: size,
           Standby: standby,
           SecondCopy: second,
+          Access: access,
           Scope: ({ scope }) => scope,
           Labels: ({ volume }) => new Map(Object.entries(volume.spec?.labels ?? {})),
         },

@@ -1,6 +1,6 @@
 /** Describes the state of the volumes that a task is waiting for. */
 import { durationText, humanMemory } from '#lib';
-import { NodeState, TaskState, VolumeLossAction, VolumeMovePhase } from '#proto';
+import { NodeState, TaskState, VolumeLossAction, VolumeMovePhase, isServed } from '#proto';
 import { VolumeOperationKind, diskOf, isMissing, wantsTwoCopies } from '#proto';
 import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
 import { handoverText, mirrorObstacle } from '#spec/mirror-text';
@@ -15,6 +15,7 @@ import { copiesOf, searchData } from '../../volumes/find-data.ts';
 import { isLost } from '../../tasks/volume-location.ts';
 import { diskObstacle } from '../../volumes/plan-operation.ts';
 import { lossDelayMs, stopsMax } from '../../volumes/plan-volume.ts';
+import { servingObstacle } from '../../volumes/served-volumes.ts';
 import { standbyFor } from '../../volumes/volume-users.ts';
 import { isComplete } from '../../volumes/volume-changes.ts';
 import type { ClusterSnapshot } from '../../objects/cluster-snapshot.ts';
@@ -74,7 +75,9 @@ function spaceLines(
   );
   const isMirrored = volume ? wantsTwoCopies(volume) : mountDisksOf(task).get(name)?.isMirrored;
   const lackOf = (node: Node): string | undefined =>
-    diskObstacle(node, disk, 0) ?? (isMirrored ? mirrorObstacle(node) : undefined);
+    diskObstacle(node, disk, 0) ??
+    (volume && servingObstacle(volume, node)) ??
+    (isMirrored ? mirrorObstacle(node) : undefined);
   const lacks = others.flatMap((node) => lackOf(node) ?? []);
   const [largest] = others
     .filter((node) => lackOf(node) === undefined && roomOn(node) < disk.sizeBytes)
@@ -104,7 +107,8 @@ function failoverPlan(snapshot: ClusterSnapshot, task: Task, volume: Volume): st
 type Loss = readonly [problem: string, remedy?: string];
 
 function lossText(snapshot: ClusterSnapshot, task: Task, volume: Volume): string | undefined {
-  if (stateOf(task) >= TaskState.READY) return undefined;
+  // A task on another node goes on running, and waits for its files.
+  if (stateOf(task) >= TaskState.READY && !isServed(volume)) return undefined;
   // A clone that has failed never had data.
   if (givenUpOperation(volume, contextOf(snapshot))?.kind === VolumeOperationKind.CLONE)
     return undefined;
@@ -194,7 +198,11 @@ function moveText(snapshot: ClusterSnapshot, volume: Volume): string | undefined
   const handover = handoverText(volume);
   if (handover !== undefined) return `volume ${name} moves from ${from} to ${to}: ${handover}`;
   const isAhead = move.phase === VolumeMovePhase.AHEAD;
-  const how = isAhead ? 'while the task runs' : 'where the task will start';
+  const how = isAhead
+    ? 'while the task runs'
+    : isServed(volume)
+      ? 'which will serve it'
+      : 'where the task will start';
   const error = move.error === '' ? '' : `; the last attempt failed: ${move.error}`;
   return `volume ${name} is being copied from ${from} to ${to}, ${how}${error}`;
 }

@@ -1,5 +1,5 @@
 import { clusterVolumesOf, mountDisksOf } from '#spec/template/task-templates';
-import { NodeState, hasTwoCopies, standbyCopy } from '#proto';
+import { NodeState, hasTwoCopies, standbyCopy, isServed } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import type { ClusterView } from '#scheduler';
 import {
@@ -8,6 +8,7 @@ import {
   spaceClaim,
   volumeLocation,
 } from '../../tasks/volume-location.ts';
+import { allowsWriters } from '../../volumes/sole-writer.ts';
 
 type NodeOf = (id: string) => Node | undefined;
 
@@ -39,12 +40,12 @@ export class SimulatedVolumes {
     const isPinned = !this.#movesData || isLost(volume, this.#nodeOf);
     this.#view.volumes.set(name, isPinned ? volumeLocation(volume, this.#nodeOf) : undefined);
     if (!volume.isRemoving) this.#view.volumes.claim(name, spaceClaim(volume));
-    if (isMountedAnywhere(volume)) this.#anywhere.add(name);
+    if (isMountedAnywhere(volume) || isServed(volume)) this.#anywhere.add(name);
     this.#volumes.set(name.toLowerCase(), volume);
   }
 
   isShared(name: string): boolean {
-    return this.#volumes.get(name.toLowerCase())?.spec?.isShared === true;
+    return allowsWriters(this.#volumes.get(name.toLowerCase()));
   }
 
   /** Pins the task's unused volumes to the node; false if another task in the same pass pinned one elsewhere, or took the space. */
@@ -99,7 +100,14 @@ export class SimulatedVolumes {
           ? `volume ${name} continues from its ${copy} copy on ${node.description?.hostname || nodeId}, ${writes}`
           : [];
       });
+    const stalled = [...this.#volumes.values()].filter(
+      (one) => isServed(one) && isLost(one, this.#nodeOf) && !hasTwoCopies(one),
+    );
     return [
+      ...stalled.map(
+        ({ spec }) =>
+          `tasks on all nodes wait for volume ${spec?.name ?? ''}, which has no second copy`,
+      ),
       ...notes(this.#takeovers, 'second', 'with every write'),
       ...notes(this.#failovers, 'standby', 'without the last writes'),
     ];

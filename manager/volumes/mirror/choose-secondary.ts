@@ -7,6 +7,7 @@ import { mirrorObstacle } from '#spec/mirror-text';
 import { diskObstacle } from '../plan-operation.ts';
 import { asActive, zoneOf } from '../plan-standby.ts';
 import type { StandbyFacts } from '../plan-standby.ts';
+import { servingObstacle } from '../served-volumes.ts';
 
 /** A secondary is replaced when it has been down, drained or failing for this long, since a new copy takes all blocks. */
 export const unfitMaxMs: Ms = 300_000;
@@ -45,7 +46,9 @@ function obstacleOn(node: Node, group: readonly Volume[], facts: StandbyFacts): 
   const neededBytes = lacking
     .map((one) => (one.mirror?.sizeBytes ?? 0) - (mirrorCopy(one, node)?.disk?.sizeBytes ?? 0))
     .reduce((sum, bytes) => sum + Math.max(0, bytes), facts.pendingBytes(node));
-  const lacks = lacking.map(({ disk }) => disk && diskObstacle(node, disk, 0)).find(Boolean);
+  const lacks = lacking
+    .map((one) => servingObstacle(one, node) ?? (one.disk && diskObstacle(node, one.disk, 0)))
+    .find(Boolean);
   // Without figures, which would make the record change all the time.
   const isFull = neededBytes > (node.description?.volumeReport?.freeBytes ?? 0);
   return (

@@ -5,7 +5,7 @@
 import { hasCode, messageOf, sleep } from '#lib';
 import type { Counter, Ms } from '#lib';
 import { WorkMirrors, hasTwoCopies, wantsTwoCopies } from '#proto';
-import type { MirrorReport, Node, Volume } from '#proto';
+import type { MirrorReport, Node, ShareReport, Volume } from '#proto';
 import type { AgentRequestRouter } from '../../agent-requests/index.ts';
 import type { LeaderLoop, LoopDependencies } from '../../loops/leader-loops.ts';
 import { isRelevantNodeChange } from '../../loops/node-table.ts';
@@ -22,6 +22,8 @@ import { companions, imagesOf, usersOf, withPresentPlacement } from '../volume-u
 import { chooseSecondary } from './choose-secondary.ts';
 import { nextRecord } from './mirror-record.ts';
 import { ordersOf } from './orders.ts';
+import type { OrderFacts } from './orders.ts';
+import { withShareError, withShares } from './share-orders.ts';
 
 /** For the deadlines in the plans: soon while a volume has one copy, since a failover may be due. */
 const recheckMs = { single: 1_000, paired: 10_000 } as const;
@@ -48,6 +50,7 @@ export class MirrorLoop implements LeaderLoop {
   readonly #links = new Map<string, Link>();
   readonly #reports = new Map<string, ReadonlyMap<string, MirrorReport>>();
   readonly #keys = new Map<string, string>();
+  readonly #shares = new Map<string, readonly ShareReport[]>();
   /** By volume id: the secondary, and the images that it has been asked to pull. */
   readonly #pulled = new Map<string, string>();
   readonly #failovers: Counter;
@@ -102,7 +105,12 @@ export class MirrorLoop implements LeaderLoop {
     const sized = volumes.filter(({ disk }) => disk !== undefined);
     const nodes = sized.length === 0 && this.#links.size === 0 ? [] : [...image.list('node')];
     this.#order(image, volumes, nodes);
-    const changes = this.#plan(image, volumes, nodes);
+    const changes = [...this.#plan(image, volumes, nodes)];
+    for (const volume of volumes) {
+      const next = withShareError(image, volume, this.#shares);
+      if (next !== volume && changes.every((one) => one.next.id !== volume.id))
+        changes.push({ next });
+    }
     const tookMs = clock.monotonic() - startedAt;
     // Each is written only if the volume is still as it was read.
     await store.batch(changes, (tx, { next }) => tx.update('volume', next));
@@ -183,11 +191,12 @@ export class MirrorLoop implements LeaderLoop {
   }
 
   #order(image: ReadTransaction, volumes: readonly Volume[], nodes: readonly Node[]): void {
-    const wanted = ordersOf(volumes, {
+    const facts: OrderFacts = {
       nodes: new Map(nodes.map((node) => [node.id, node])),
       lineage: (volume) => lineageOf(image, volume),
       publicKey: (id) => this.#keys.get(id) ?? '',
-    });
+    };
+    const wanted = withShares(ordersOf(volumes, facts), image, facts, this.#shares);
     for (const nodeId of new Set([...wanted.keys(), ...this.#links.keys()])) {
       const work = wanted.get(nodeId) ?? lastOrders(image, volumes, nodeId);
       const text = JSON.stringify(work ?? '');
@@ -198,6 +207,7 @@ export class MirrorLoop implements LeaderLoop {
       if (work === undefined) {
         this.#reports.delete(nodeId);
         this.#keys.delete(nodeId);
+        this.#shares.delete(nodeId);
         continue;
       }
       const abort = new AbortController();
@@ -231,7 +241,8 @@ export class MirrorLoop implements LeaderLoop {
     try {
       for await (const answer of exchange.answers) {
         if (signal.aborted || answer.kind !== 'mirrorReports') return;
-        const { reports, publicKey } = answer.mirrorReports;
+        const { reports, publicKey, shares } = answer.mirrorReports;
+        this.#shares.set(nodeId, mirrors.shares.length === 0 ? [] : shares);
         this.#reports.set(nodeId, new Map(reports.map((one) => [one.volumeId, one])));
         if (/^[A-Za-z0-9+/]{43}=$/.test(publicKey)) this.#keys.set(nodeId, publicKey);
         if (mirrors.peers.length === 0) {

@@ -86,7 +86,7 @@ export function ordersOf(
   );
 }
 
-function peerOf(node: Node | undefined, facts: OrderFacts): TunnelPeer | undefined {
+export function peerOf(node: Node | undefined, facts: OrderFacts): TunnelPeer | undefined {
   if (node === undefined) return undefined;
   const address = node.description?.dataPathAddress || (node.status?.address ?? '');
   return TunnelPeer.create({ nodeId: node.id, address, publicKey: facts.publicKey(node.id) });

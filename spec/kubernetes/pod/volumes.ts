@@ -96,7 +96,7 @@ const mountOf = (mount: Partial<Mount>): PodVolume => ({
 function claimed({ object }: PodScope, field: Field, claim: Claim, isReadOnly = false): PodVolume {
   if (object.kind === 'DaemonSet' && claim.isOnOneNode)
     throw field.problem(
-      'a claim has its data on one node, so a DaemonSet cannot use it: use hostPath or nfs',
+      'a claim has its data on one node, so a DaemonSet cannot use it: use hostPath or nfs, or the class tessera-shared',
     );
   const { source, isShared, storage } = claim;
   return mountOf({

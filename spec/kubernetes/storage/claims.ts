@@ -7,7 +7,7 @@ import type { Context, KubernetesObject, Made } from '../context.ts';
 import { quantityOf } from '../quantity.ts';
 import type { Field } from '../read/field.ts';
 import { selectorOf } from '../selector.ts';
-import { storageOf } from './classes.ts';
+import { sharedClass, storageOf } from './classes.ts';
 import { digestOf, handMadeNames, isMadeFrom, partLabels } from './part-names.ts';
 import type { Labels } from './part-names.ts';
 
@@ -154,10 +154,13 @@ export class Claims {
       .map((mode) => mode.choice(accessModes))
       .includes('ReadWriteMany');
     const bound = this.#bind(name, spec);
-    if (isShared && bound === undefined)
-      modes.note('the pods that share a cluster volume all run on the node that has its data');
     const options = bound && context.attempt(bound, () => optionsOf(bound));
     const storage = storageOf(root);
+    const isOnOneNode = bound === undefined && storage?.access !== 'many';
+    if (isShared && isOnOneNode)
+      modes.note(
+        `the pods that share a cluster volume all run on the node that has its data, unless its class is ${sharedClass}`,
+      );
     if (storage !== undefined && bound !== undefined)
       throw spec
         .get('storageClassName')
@@ -170,7 +173,7 @@ export class Claims {
       options: options ?? {},
       storage,
     });
-    const claim = { source, isShared, isOnOneNode: bound === undefined };
+    const claim = { source, isShared, isOnOneNode };
     this.made.push({ object, made });
     this.#claims.set(name, claim);
     return claim;

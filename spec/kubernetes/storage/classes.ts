@@ -6,11 +6,14 @@ import { storageInFile } from '../../volume-storage.ts';
 import { quantityOf } from '../quantity.ts';
 import type { Field } from '../read/field.ts';
 
+/** Its volumes can be mounted on any node. */
+export const sharedClass = 'tessera-shared';
 const mirroredClass = 'tessera-two-copies';
 const filesystems = new Map([
   ['tessera-btrfs', 'btrfs'],
   ['tessera-ext4', 'ext4'],
   [mirroredClass, 'btrfs'],
+  [sharedClass, 'btrfs'],
 ]);
 
 const prefix = 'tessera.io/';
@@ -52,6 +55,7 @@ export function storageOf(claim: Field): VolumeStorage | undefined {
   if (sizeBytes === undefined) throw request.problem('is required with this storage class');
   if (spec.get('storageClassName').text() === mirroredClass && !given.has('copies'))
     given.set('copies', '2');
+  if (spec.get('storageClassName').text() === sharedClass) given.set('access', 'many');
   for (const key of ['storageClassName', 'resources']) spec.get(key).ignore();
   given.set('size', String(Math.max(sizeBytes, sizeBytesMin))).set('filesystem', filesystem);
   const nameOf = (name: string): string =>

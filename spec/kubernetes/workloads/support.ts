@@ -39,10 +39,10 @@ const claim: SupportTable = {
     'without `ReadWriteMany`, an update stops the old task before it starts the new one',
   ),
   resources: ignored(
-    "without the class tessera-btrfs or tessera-ext4, a volume may use all free space of its node's disk",
+    "without the class tessera-btrfs, tessera-ext4 or tessera-shared, a volume may use all free space of its node's disk",
   ),
   storageClassName: ignored(
-    'with any class but tessera-btrfs and tessera-ext4, the volume is a folder',
+    'with any class but tessera-btrfs, tessera-ext4 and tessera-shared, the volume is a folder',
   ),
   volumeAttributesClassName: ignored('the storage class and annotations decide the kind of volume'),
   volumeName: translated('the storage of a PersistentVolume in the manifests'),

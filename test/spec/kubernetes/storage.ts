@@ -231,10 +231,13 @@ const sizedSpec = (storageClassName: string, storage: string) => ({
 const annotated = (spec: object, annotations: object) =>
   object('PersistentVolumeClaim', 'db', { spec }, { annotations });
 
-test('only the two storage classes give a claim a size, of at least the smallest one', (t) => {
+test('only the built-in storage classes give a claim a size, of at least the smallest one', (t) => {
   const storageOf = (given: object) => convert([given]).spec.volumes[0]?.storage;
   t.is(storageOf(claim('db', sizedSpec('standard', '8Gi'))), undefined);
   t.like(storageOf(claim('db', sizedSpec('tessera-two-copies', '1Gi'))), { copies: 2 });
+  const many = (name: string) => ({ ...sizedSpec(name, '1Gi'), accessModes: ['ReadWriteMany'] });
+  t.is(storageOf(claim('db', many('tessera-btrfs')))?.access, '');
+  t.is(storageOf(claim('db', many('tessera-shared')))?.access, 'many');
   t.like(storageOf(claim('db', sizedSpec('tessera-ext4', '10Mi'))), {
     sizeBytes: 256 * 2 ** 20,
     filesystem: 'ext4',
