@@ -77,7 +77,8 @@ test('a TCP server and a UDP socket of this process are found in the real tables
   server.close();
   socket.close();
   await once(server, 'close');
-  t.false((await socketsOf(process.pid)).has(tcp));
+  // A child that another test is just starting holds the socket until it has executed its program.
+  await poll('the port is gone', async () => !(await socketsOf(process.pid)).has(tcp));
 });
 
 test('connections not yet accepted by a busy server are counted', async (t) => {
