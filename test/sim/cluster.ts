@@ -20,7 +20,7 @@ for (let part = 0; part < PARTS; part++) {
 }
 
 for (const { seed, what } of fixedSeeds('cluster'))
-  test.serial(`regression, seed ${seed}: ${what}`, async (t) => {
+  test.serial(`long: regression, seed ${seed}: ${what}`, async (t) => {
     await clusterWorld.run(seed);
     t.pass();
   });

@@ -3,9 +3,9 @@ import { stacksWorld } from './cluster-world.ts';
 import { runSeeds } from './sim-runner.ts';
 import { fixedSeeds } from './sim-seeds.ts';
 
-const seedsPerPart = 5;
+const seedsPerPart = 2;
 
-for (const first of [1, 6, 11, 16])
+for (let first = 1; first < 20; first += seedsPerPart)
   test.serial(
     `${first > 1 ? 'long: ' : ''}stacks are deployed as a whole or not at all, seeds ${first} to ${first + seedsPerPart - 1}`,
     async (t) => {
@@ -15,7 +15,7 @@ for (const first of [1, 6, 11, 16])
   );
 
 for (const { seed, what } of fixedSeeds('stacks'))
-  test.serial(`regression, seed ${seed}: ${what}`, async (t) => {
+  test.serial(`long: regression, seed ${seed}: ${what}`, async (t) => {
     await stacksWorld.run(seed);
     t.pass();
   });
