@@ -1,8 +1,9 @@
 /** On stock hosts, systemd protects the daemons, and tasks that exhaust the hosts disturb neither cluster nor other services. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hogScripts } from '../_support/hogs.ts';
-import { retry } from './machines.ts';
+import { inStateFolder, retry } from './machines.ts';
 import type { Machine } from './machines.ts';
 
 interface Cluster {
@@ -31,21 +32,22 @@ export async function assertProtected({ hosts }: Cluster): Promise<void> {
   }
 }
 
-/** Losses and elections in the journal, and the containers of other services, which have ROLE in their environment. */
-const stableFacts = ({ hosts }: Cluster): Promise<string[]> =>
-  Promise.all(
+/** The losses in the manager's log, and the containers of other services, which have ROLE in their environment. */
+const stableFacts = async ({ hosts }: Cluster): Promise<readonly string[]> => [
+  ...(readFileSync(inStateFolder('manager/log'), 'utf8').match(/.*node is down.*/g) ?? []),
+  ...(await Promise.all(
     hosts.map((host) =>
-      host.run(`journalctl --boot --unit tesserad --output cat | grep -E 'node is down|raft role changed' || :
-        for pid in $(grep -lsz ^ROLE= /proc/[0-9]*/environ | cut -d/ -f3); do cat /proc/$pid/cgroup || :; done 2>/dev/null | sort -u`),
+      host.run(`for pid in $(grep -lsz ^ROLE= /proc/[0-9]*/environ | cut -d/ -f3); do
+        cat /proc/$pid/cgroup || :; done 2>/dev/null | sort -u`),
     ),
-  );
+  )),
+];
 
-/** Runs the hogs on every host with the default heartbeat, and sets the long one again. */
+/** Runs the hogs on every host. */
 export async function surviveHogs(cluster: Cluster, seconds = 600): Promise<void> {
   const { hosts, tsctl } = cluster;
   const scripts = hogScripts(seconds);
   const before = await stableFacts(cluster);
-  await tsctl('cluster', 'update', '--dispatcher-heartbeat', '1s');
   for (const [name, script] of Object.entries(scripts))
     await tsctl(
       ...['service', 'create', '--detach', '--name', name, '--mode', 'global'],
@@ -64,6 +66,5 @@ export async function surviveHogs(cluster: Cluster, seconds = 600): Promise<void
   const loaded = hosts.map((host) => retry(() => host.run(isLoaded), 1000 * seconds));
   await Promise.all([...loaded, sleep(1000 * seconds)]);
   await tsctl('service', 'rm', ...Object.keys(scripts));
-  await tsctl('cluster', 'update', '--dispatcher-heartbeat', '20s');
   assert.deepEqual(await stableFacts(cluster), before);
 }

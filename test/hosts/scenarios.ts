@@ -6,6 +6,7 @@ import { writeWithLittleMemory } from './low-memory.ts';
 import { Machine } from './machines.ts';
 import type { Report, Step } from './report.ts';
 import { install, onEach, purge } from './scenario.ts';
+import * as shared from './shared-volumes.ts';
 import { clusterOf, createSite, formCluster, requestSite } from './survival.ts';
 import * as copies from './two-copies.ts';
 
@@ -28,15 +29,17 @@ async function survival({ report, image, deb }: Setting): Promise<void> {
     'a site with a route': () => createSite(cluster),
     'a floating address': () => address.createAddress(cluster),
     'PostgreSQL on two copies': () => copies.createDatabase(cluster),
-    'a power cut of the primary': () => copies.switchOff(cluster, (on) => on.primary, requestSite),
-    'a power cut of the secondary': () =>
-      copies.switchOff(cluster, (on) => on.secondary, requestSite),
+    'a power cut of each host in turn': () => copies.switchOffEach(cluster, requestSite),
     'a partition': () => copies.cutOffPrimary(cluster),
     'a full disk under the secondary': () => copies.fillSecondary(cluster),
     'a drain': () => copies.drainPrimary(cluster),
     'the volume grows, and loses and regains its second copy': () => copies.changeInUse(cluster),
     'a reboot of all': () => copies.rebootAll(cluster),
     'the volume is removed': () => copies.removeDatabase(cluster),
+    'two hosts write to one volume': () => shared.writeOnTwoHosts(cluster),
+    'a host without a task has no access to it': () => shared.assertThirdHasNoAccess(cluster),
+    'it is restored, moved and removed': () => shared.restoreMoveAndRemove(cluster),
+    'a writer outlasts the server of its volume': () => shared.failOverUnderWrites(cluster),
     'each node can hold the address': () => address.moveAddress(cluster),
     'the address moves without tesserad': () => address.failWithoutDaemon(cluster, hosts[0]),
     'the address leaves before an upgrade': () => address.handOverForUpgrade(cluster, hosts[1]),

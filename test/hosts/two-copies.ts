@@ -75,13 +75,12 @@ async function takeOver(
   console.log(`      the task started on ${secondary.name} after ${seconds.toFixed(1)} s`);
 }
 
-export async function switchOff(
+async function switchOff(
   cluster: Cluster,
-  choose: (roles: Roles) => Machine,
-  whileOff?: () => Promise<unknown>,
+  roles: Roles,
+  host: Machine,
+  whileOff: () => Promise<unknown>,
 ): Promise<void> {
-  const roles = await awaitPair(cluster);
-  const host = choose(roles);
   const taskOf = (): Promise<string> => roles.primary.run('pid_of db');
   if (host === roles.primary) await takeOver(cluster, roles, () => host.cutPower());
   else {
@@ -90,9 +89,23 @@ export async function switchOff(
     await cluster.writer.check();
     console.log(`      the task ${(await taskOf()) === before ? 'went on' : 'was restarted'}`);
   }
-  await whileOff?.();
+  await whileOff();
   await host.powerOn();
   await settle(cluster);
+}
+
+/** First the secondary, then the primary, and then the host that is left, whatever it has by then. */
+export async function switchOffEach(
+  cluster: Cluster,
+  whileOff: () => Promise<unknown>,
+): Promise<void> {
+  const { primary, secondary } = await awaitPair(cluster);
+  for (const host of new Set([secondary, primary, ...cluster.hosts])) {
+    const roles = await awaitPair(cluster);
+    const role = Object.entries(roles).find(([, one]) => one === host)?.[0] ?? 'no copy';
+    console.log(`      ${host.name}: ${role}`);
+    await switchOff(cluster, roles, host, whileOff);
+  }
 }
 
 export async function cutOffPrimary(cluster: Cluster): Promise<void> {
