@@ -37,7 +37,7 @@ async function pgbench(lab: Lab): Promise<Row[]> {
   const names = Object.keys(kinds);
   const bench = (name: string, ...args: readonly string[]): Promise<string> => {
     const server = ['-h', address, '-p', String(5_432 + names.indexOf(name)), '-U', 'postgres'];
-    return run([join(programs, 'pgbench'), ...server, ...args], { deadlineMs });
+    return run([join(programs, 'pgbench'), ...server, ...args, 'postgres'], { deadlineMs });
   };
   for (const [name, flags] of Object.entries(kinds)) {
     await lab.tsctl(['volume', 'create', ...flags, name]);
