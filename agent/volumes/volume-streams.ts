@@ -4,7 +4,7 @@ import { VolumeSendMode, WorkSendVolume } from '#proto';
 import type { NodeStream, VolumeData } from '#proto';
 import type { VolumeUsers } from '../restic/restic.ts';
 import type { StreamHandler } from '../streams/stream-server.ts';
-import { isFinal, isStopping } from '../task/task-spec.ts';
+import { goalOf, isFinal } from '../task/task-spec.ts';
 import type { TaskView } from '../task/task-record.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
 import type { ShareUser } from './share/share-keeper.ts';
@@ -31,7 +31,7 @@ export const shareUsers = (views: readonly TaskView[], volumeId: string): readon
   views.flatMap((view) => {
     const volume = view.task.volumes.find((one) => one.volumeId === volumeId && one.isServed);
     if (volume === undefined || !isActive(view)) return [];
-    const isEnding = view.isDropped || isFinal(view.status.state) || isStopping(view.task);
+    const isEnding = view.isDropped || isFinal(view.status.state) || goalOf(view.task) === 'stop';
     return { filesEpoch: volume.filesEpoch, isStopping: isEnding };
   });
 
