@@ -33,11 +33,11 @@ check: ## check types, lint, shell scripts, import rules, format and dead code
 	@scripts/setup.sh check
 	@$(NODE) scripts/check.ts $(ONLY)
 
-docs: setup ## write docs/commands.md and docs/monitoring.md from the code
+docs: setup ## write docs/reference/commands.md and docs/reference/monitoring.md from the code
 	@$(NODE) scripts/generate-docs.ts
 
-screenshot: setup-browser ## make the README's screenshot of the dashboard: docs/dashboard.png
-	@$(NODE) test/_support/dashboard/screenshots.ts --as docs/dashboard.png /::wait=30000
+screenshot: setup-browser ## make the README's screenshot of the dashboard: docs/guides/dashboard.png
+	@$(NODE) test/_support/dashboard/screenshots.ts --as docs/guides/dashboard.png /::wait=30000
 
 sim: setup ## run the simulator (SEEDS=100 SEED=1 WORLD=raft)
 	@$(NODE) test/sim/run.ts $(if $(SEEDS),--seeds $(SEEDS)) $(if $(SEED),--seed $(SEED)) $(if $(WORLD),--world $(WORLD))

@@ -52,7 +52,7 @@ export interface GatewayOptions extends DashboardOptions {
 
 export type Limits = typeof defaultLimits;
 
-/** docs/http-api.md lists them. A connection is unauthenticated until one of its requests has a valid token. */
+/** docs/reference/http-api.md lists them. A connection is unauthenticated until one of its requests has a valid token. */
 export const defaultLimits = {
   /** Further connections are closed at once, as are those beyond the next two limits. */
   connections: 2_000,

@@ -1,6 +1,6 @@
 /**
  * The clock interface. Code that waits or reads the time gets a `Clock`, so that the simulator
- * can run everything from one event queue (docs/testing.md).
+ * can run everything from one event queue (docs/internals/testing.md).
  */
 
 /** Milliseconds: a duration, or a point in time since the Unix epoch for names ending in `At`. */

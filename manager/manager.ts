@@ -213,7 +213,7 @@ export class Manager {
     return removalRisk({ members: seen, needsQuorum }, raftId, leaving);
   }
 
-  /** The next start makes this the only manager: see docs/decisions/0006-sole-survivor.md. */
+  /** The next start makes this the only manager: see docs/internals/decisions/0006-sole-survivor.md. */
   forceNewCluster(): Promise<void> {
     return this.#forcing.order(this.#options.random);
   }

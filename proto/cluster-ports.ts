@@ -1,5 +1,5 @@
 /**
- * The ports that must be open between the hosts of a cluster. Used for defaults, checks, messages and docs/firewalls.md.
+ * The ports that must be open between the hosts of a cluster. Used for defaults, checks, messages and docs/guides/firewalls.md.
  */
 
 /** TCP port of managers: `tsctl`, agents and other managers connect to it. Default of `--listen-addr`. */
@@ -13,7 +13,7 @@ export const volumeTunnelPort = 24_793;
 
 export type ClusterRole = 'manager' | 'node';
 
-/** One line of the table in docs/firewalls.md. */
+/** One line of the table in docs/guides/firewalls.md. */
 export interface ClusterPort {
   readonly name: 'control' | 'overlay' | 'encrypted-overlay' | 'volumes';
   readonly protocol: 'tcp' | 'udp';

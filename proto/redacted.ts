@@ -1,4 +1,4 @@
-/** What responses show in place of something that the caller's role does not allow it to see (docs/roles.md). */
+/** What responses show in place of something that the caller's role does not allow it to see (docs/reference/roles.md). */
 
 /** In place of a value. Specs and files that contain it are rejected, so that it is never written back. */
 export const redactedText = '<redacted by Tessera>';

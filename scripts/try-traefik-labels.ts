@@ -1,6 +1,6 @@
 /**
  * Converts the Traefik labels of all Compose files in each FOLDER, and prints how many convert, and what the others are
- * told. Usage: `node scripts/try-traefik-labels.ts FOLDER...`. docs/traefik.md describes the method.
+ * told. Usage: `node scripts/try-traefik-labels.ts FOLDER...`. docs/guides/traefik.md describes the method.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';

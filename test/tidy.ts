@@ -300,7 +300,7 @@ test('no file contains paths of the machine it was written on', (t) => {
 
 test('the numbers of decisions are unique', (t) => {
   const numbers = files
-    .map((file) => /^docs\/decisions\/(\d{4})-[a-z0-9-]+\.md$/.exec(file)?.[1])
+    .map((file) => /^docs\/internals\/decisions\/(\d{4})-[a-z0-9-]+\.md$/.exec(file)?.[1])
     .filter((number) => number !== undefined);
   t.deepEqual(
     numbers.filter((number, at) => numbers.indexOf(number) !== at),

@@ -1,4 +1,4 @@
-/** The entry of the dashboard (docs/dashboard.md). */
+/** The entry of the dashboard (docs/guides/dashboard.md). */
 import { render } from 'preact';
 import { start } from './api/index.ts';
 import { App } from './shell/app.tsx';

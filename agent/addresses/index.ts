@@ -1,5 +1,5 @@
 /**
- * Floating addresses on a node (docs/addresses.md): steers keepalived for those of a LAN, and puts those of providers on
+ * Floating addresses on a node (docs/guides/addresses.md): steers keepalived for those of a LAN, and puts those of providers on
  * the loopback device. Loaded with the first address. Owns `description.floating_addresses`.
  */
 export { addressHost } from './address-host-io.ts';

@@ -1,4 +1,4 @@
-/** What the agent needs for floating addresses (docs/addresses.md). */
+/** What the agent needs for floating addresses (docs/guides/addresses.md). */
 import type { AddressPlan, AddressProbe, AddressReport, WorkProbeAddress } from '#proto';
 
 export interface FloatingAddresses {

@@ -1,5 +1,5 @@
 /**
- * The proxy that serves routes: HAProxy, in processes of its own (docs/proxy.md). Loaded only on nodes that run it.
+ * The proxy that serves routes: HAProxy, in processes of its own (docs/internals/proxy.md). Loaded only on nodes that run it.
  *
  *   state ──► plan.ts ──► config.ts      files, from which HAProxy starts and reloads
  *                    └──► commands.ts    differences to read-back.ts, for the runtime socket

@@ -50,7 +50,7 @@ export function failureProblem(output: string): HostProblem {
     return HostProblem.create({
       code: 'proxy',
       what: `this node serves no routes: another program listens on port ${port}`,
-      remedy: `stop the program that 'ss -ltnp sport = :${port}' shows, or serve routes on other nodes only (docs/ingress.md)`,
+      remedy: `stop the program that 'ss -ltnp sport = :${port}' shows, or serve routes on other nodes only (docs/concepts/ingress.md)`,
     });
   return HostProblem.create({
     code: 'proxy',

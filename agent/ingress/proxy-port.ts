@@ -1,4 +1,4 @@
-/** What the agent needs of the proxy that serves routes on ports 80 and 443 (docs/proxy.md). */
+/** What the agent needs of the proxy that serves routes on ports 80 and 443 (docs/internals/proxy.md). */
 import type { Ms } from '#lib';
 import type { Endpoint, HostProblem, ProxySettings, RoutedService } from '#proto';
 import type { ServedCertificate } from '#proto';

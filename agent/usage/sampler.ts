@@ -1,5 +1,5 @@
 /**
- * Samples the usage of the host, its tasks and its proxy into the node's history (docs/usage.md). Nothing is sent to the
+ * Samples the usage of the host, its tasks and its proxy into the node's history (docs/guides/usage.md). Nothing is sent to the
  * managers until the leader asks.
  */
 import { messageOf, sleep, withDeadline } from '#lib';

@@ -35,7 +35,7 @@ export interface MemberContext extends Basics {
   restartAgent(): Promise<void>;
 }
 
-/** See docs/decisions/0006-sole-survivor.md. FAILED_PRECONDITION while a majority answers, unless forced. */
+/** See docs/internals/decisions/0006-sole-survivor.md. FAILED_PRECONDITION while a majority answers, unless forced. */
 export async function forceNewCluster(
   context: MemberContext,
   isForced: boolean,

@@ -1,4 +1,4 @@
-/** Restores a cluster from a backup file on this host; see docs/decisions/0007-restore.md. */
+/** Restores a cluster from a backup file on this host; see docs/internals/decisions/0007-restore.md. */
 import { createReadStream } from 'node:fs';
 import { ClusterError, messageOf } from '#lib';
 import { clusterOfBackup, decodeBackup, restoredState } from '#manager';

@@ -1,5 +1,5 @@
 /**
- * Floating addresses (docs/addresses.md). Users own `spec` and begin a `move`. The leader's loop owns the other fields.
+ * Floating addresses (docs/guides/addresses.md). Users own `spec` and begin a `move`. The leader's loop owns the other fields.
  * On a LAN the nodes choose the holder among themselves and report it; with a provider the leader chooses.
  */
 export { AddressLoop } from './address-loop.ts';

@@ -1,5 +1,5 @@
 /**
- * Alerts (docs/alerts.md). `rules/` are pure functions from the state to conditions. On the leader, the monitor evaluates
+ * Alerts (docs/guides/alerts.md). `rules/` are pure functions from the state to conditions. On the leader, the monitor evaluates
  * them for objects that change, and is the only writer of the table `alert`. `channels/` sends the stored alerts, and is
  * the only writer of `AlertChannel.delivery`.
  */

@@ -1,5 +1,5 @@
 /**
- * Keeps users and tokens within their stacks (docs/host-permission.md). Every transaction of a call is checked by what it
+ * Keeps users and tokens within their stacks (docs/concepts/host-permission.md). Every transaction of a call is checked by what it
  * has written, so that no method can forget a check. Writes only `Volume.commandGrants`.
  */
 export { requireCommandAuthor } from './backup-commands.ts';

@@ -1,4 +1,4 @@
-/** The manager's end of an agent session over a dedicated connection; see docs/decisions/0003-one-port.md. */
+/** The manager's end of an agent session over a dedicated connection; see docs/internals/decisions/0003-one-port.md. */
 import type { Socket } from 'node:net';
 import { ClusterError, KeyedWorkQueue, messageOf } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';

@@ -1,6 +1,6 @@
 /**
  * What every manager keeps on its own disk, outside the replicated state: past events, and the last output of failed
- * tasks (docs/events.md). Nothing here delays or fails a commit. Writes nothing to the store.
+ * tasks (docs/guides/events.md). Nothing here delays or fails a commit. Writes nothing to the store.
  */
 export { History } from './history.ts';
 export { OutputCollector } from './output-collector.ts';

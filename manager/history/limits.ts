@@ -1,4 +1,4 @@
-/** How much history a manager keeps. docs/events.md states these numbers. */
+/** How much history a manager keeps. docs/guides/events.md states these numbers. */
 import type { Ms } from '#lib';
 
 export const historyAgeMaxMs: Ms = 7 * 24 * 3_600_000;

@@ -1,6 +1,6 @@
 /**
  * Calls a hook: a small web service of the user's that does for the cluster what no built-in provider can
- * (docs/addresses.md#hooks).
+ * (docs/guides/addresses.md#hooks).
  *
  * A hook is a URL and never a program, so that no call of the API can run anything on a manager. The URL belongs to an
  * object that only admins write. The secret holds only the token, so whoever may replace the secret cannot send the

@@ -87,7 +87,7 @@ export interface ForceNewClusterOptions {
 /**
  * Implements `tsctl init --force-new-cluster`: a manager that has permanently lost the others
  * becomes the only one. The steps are recorded in its member file, so that the next start continues
- * after a crash. See docs/decisions/0006-sole-survivor.md.
+ * after a crash. See docs/internals/decisions/0006-sole-survivor.md.
  */
 export class ForceNewCluster {
   readonly #options: ForceNewClusterOptions;

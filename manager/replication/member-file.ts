@@ -9,7 +9,7 @@ export interface MemberRecord {
   /** The members at the time of joining. */
   readonly contacts: ReadonlyMap<MemberId, MemberAddress>;
   /**
-   * The pending step of forcing a new cluster (docs/decisions/0006-sole-survivor.md): `log` until this manager is the
+   * The pending step of forcing a new cluster (docs/internals/decisions/0006-sole-survivor.md): `log` until this manager is the
    * log's only voter, then `nodes` until the other managers are demoted in the store. Resumed after a crash.
    */
   readonly forced?: 'log' | 'nodes' | undefined;

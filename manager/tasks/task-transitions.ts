@@ -1,6 +1,6 @@
 /**
  * The task state machine in one table: which component may move a task from which state to which.
- * Checked by the store on every update and by the simulator; printed in docs/task-states.md.
+ * Checked by the store on every update and by the simulator; printed in docs/internals/task-states.md.
  */
 import { assert } from '#lib';
 import { TaskState, TaskStateNames } from '#proto';

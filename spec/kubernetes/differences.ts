@@ -42,7 +42,7 @@ const hasEmptyDir = ({ service }: Workload): boolean =>
 
 const keepsRunning = (workload: Workload): boolean => !isJob(workload);
 
-/** In the order of "What differs" in docs/kubernetes.md. */
+/** In the order of "What differs" in docs/guides/kubernetes.md. */
 const differences: Readonly<Record<string, (reach: Reach, context: Context) => boolean>> = {
   'selectors cover only this stack': ({ names, policies }) => names.length + policies.length > 0,
   'Services forward all ports': ({ names }) =>
@@ -115,6 +115,6 @@ export function differenceWarnings(context: NetworkContext): readonly string[] {
     ...reaches.flatMap((reach) => warningsOf(reach, context)),
     ...(names.length === 0
       ? []
-      : [`differs from Kubernetes: ${names.join(', ')} (docs/kubernetes.md#what-differs)`]),
+      : [`differs from Kubernetes: ${names.join(', ')} (docs/guides/kubernetes.md#what-differs)`]),
   ];
 }

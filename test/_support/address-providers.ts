@@ -97,7 +97,7 @@ export class FakeHetzner {
   }
 }
 
-/** As docs/addresses.md describes a hook. */
+/** As docs/guides/addresses.md describes a hook. */
 export class FakeHook {
   machine = '';
   retryAfterSeconds = 0;

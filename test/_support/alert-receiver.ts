@@ -47,9 +47,9 @@ export async function startReceiver(
 
 type IsAuthentic = (secret: string, headers: Received['headers'], body: string) => boolean;
 
-/** The function with which docs/alerts.md checks a signature. */
+/** The function with which docs/guides/alerts.md checks a signature. */
 export async function documentedCheck(): Promise<IsAuthentic> {
-  const page = readFileSync(join(import.meta.dirname, '../../docs/alerts.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../docs/guides/alerts.md'), 'utf8');
   const code = /```js\n(.*?)```/s.exec(page)?.[1] ?? '';
   const module = `data:text/javascript,${encodeURIComponent(code)}`;
   return ((await import(module)) as { isAuthentic: IsAuthentic }).isAuthentic;

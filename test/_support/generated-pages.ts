@@ -103,8 +103,13 @@ function kubernetes(): string {
 /** By path. What stands before the mark in a page is written by hand. */
 export async function generatedPages(): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
-  for (const [name, generate] of Object.entries({ commands, kubernetes, monitoring, roles })) {
-    const path = join(project, `docs/${name}.md`);
+  for (const [page, generate] of Object.entries({
+    'docs/reference/commands.md': commands,
+    'docs/guides/kubernetes.md': kubernetes,
+    'docs/reference/monitoring.md': monitoring,
+    'docs/reference/roles.md': roles,
+  })) {
+    const path = join(project, page);
     const [introduction] = readFileSync(path, 'utf8').split(mark);
     pages.set(path, `${introduction}${mark}${await generate()}`);
   }

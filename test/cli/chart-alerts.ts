@@ -18,7 +18,11 @@ test('alerts, dashboard and documentation name metrics that exist', (t) => {
   const known = new Set(read('test/compatibility/metrics.txt').match(/^tessera_\w+/gm));
   const used = ['alerts.yaml', 'dashboard.html']
     .map((name) => read(`charts/prometheus/files/${name}`))
-    .concat(['operations', 'security', 'etcd', 'registries'].map((page) => read(`docs/${page}.md`)))
+    .concat(
+      ['guides/operations', 'concepts/security', 'guides/etcd', 'guides/registries'].map((page) =>
+        read(`docs/${page}.md`),
+      ),
+    )
     .flatMap((text) => text.match(/\btessera_[a-z]\w+/g) ?? []);
   t.true(used.length > 10);
   t.deepEqual(

@@ -112,7 +112,7 @@ test('the commands in the manual and the examples of --help can be typed', (t) =
   const patterns = ['README.md', 'docs/**/*.md', 'charts/**/*.md'];
   const { count, faults } = check(patterns, (path, text) =>
     // That page names the commands of docker.
-    commandsInPage(text, path === 'docs/docker.md' ? ['stack'] : groups),
+    commandsInPage(text, path === 'docs/guides/docker.md' ? ['stack'] : groups),
   );
   t.deepEqual(faults, []);
   t.true(count > 1000, `only ${count} commands were found`);

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/getting-started.md and compares their output. UPDATE=1 writes the output into the page. */
+/** Runs the commands of docs/getting-started/tutorial.md and compares their output. UPDATE=1 writes the output into the page. */
 import { mkdtemp, readFile, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { Lab, noRegistries, registerLabCleanup } from '#test/_support/lab';
 import { poll } from '#test/_support/poll';
 
 const project = join(import.meta.dirname, '../..');
-const path = join(project, 'docs/getting-started.md');
+const path = join(project, 'docs/getting-started/tutorial.md');
 const isUpdate = process.env['UPDATE'] === '1';
 const folder = await mkdtemp(join(tmpdir(), 'tutorial-'));
 const lab = new Lab('tutorial', ['host1', 'host2', 'host3'], folder);

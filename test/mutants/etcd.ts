@@ -1,4 +1,4 @@
-/** Mutants of the log in etcd (docs/decisions/0005-log-in-etcd.md). */
+/** Mutants of the log in etcd (docs/internals/decisions/0005-log-in-etcd.md). */
 import { ava } from './mutant.ts';
 import type { Mutant } from './mutant.ts';
 

@@ -1,4 +1,4 @@
-/** Mutants that break the rules in docs/decisions/0011-fencing.md, one for each, in their order. */
+/** Mutants that break the rules in docs/internals/decisions/0011-fencing.md, one for each, in their order. */
 import { sim } from './mutant.ts';
 import type { Mutant } from './mutant.ts';
 

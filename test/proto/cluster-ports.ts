@@ -5,7 +5,7 @@ import test from 'ava';
 import { clusterPorts, portText, volumePort } from '#proto';
 
 test('the documentation lists every port between hosts', (t) => {
-  const page = readFileSync(join(import.meta.dirname, '../../docs/firewalls.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../docs/guides/firewalls.md'), 'utf8');
   const rows = page.split('\n').filter((line) => /^\| \d/.test(line));
   const wanted = [...clusterPorts(), volumePort].map(
     (port) => `| ${portText(port)} | ${port.from} | ${port.to} | ${port.purpose} |`,

@@ -1,5 +1,5 @@
 /**
- * Simulates one volume with two copies under faults, for the rules in docs/decisions/0011-fencing.md. No acknowledged write
+ * Simulates one volume with two copies under faults, for the rules in docs/internals/decisions/0011-fencing.md. No acknowledged write
  * may be lost or hidden, and no two nodes may acknowledge writes. When the faults have ended, the volume has to be in use
  * and have two equal copies again.
  */

@@ -34,7 +34,7 @@ const containerdUntested = '3.0';
 const nftOldest = '1.0.6';
 
 const upgrading = (name: string): string =>
-  `upgrade it ('apt install ${name}' or 'dnf upgrade ${name}'); if there is no newer version, upgrade the distribution (docs/install.md)`;
+  `upgrade it ('apt install ${name}' or 'dnf upgrade ${name}'); if there is no newer version, upgrade the distribution (docs/getting-started/install.md)`;
 
 const versionOf = (text: string): string => /\d+(?:\.\d+)+/.exec(text)?.[0] ?? '';
 

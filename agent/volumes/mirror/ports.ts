@@ -1,5 +1,5 @@
 /**
- * Ports for this host's copies of volumes with two copies. docs/decisions/0011-fencing.md has the rules.
+ * Ports for this host's copies of volumes with two copies. docs/internals/decisions/0011-fencing.md has the rules.
  *
  * A copy is the file `_copy` in the volume's folder, with DRBD's metadata in `copy.meta` and a `HeldMirror` in `copy.json`.
  * On the primary, `_data` is a second name of the same file, so the rest of the agent sees an ordinary volume with a size.

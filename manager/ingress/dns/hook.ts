@@ -1,4 +1,4 @@
-/** A zone behind a hook (docs/dns.md#a-hook). */
+/** A zone behind a hook (docs/guides/dns.md#a-hook). */
 import { callHook } from '../../hooks/hook.ts';
 import type { Hook, SendHttp } from '../../hooks/hook.ts';
 import { ChangeRefused } from './provider.ts';

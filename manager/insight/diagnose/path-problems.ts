@@ -99,7 +99,7 @@ function problemOf(snapshot: NetworkSnapshot, items: readonly LostPacket[]): Net
           : `no answer to ${sent}${more}; ${name} cannot trace packets, but ${ruleText(rule)} may drop them`,
     remedy:
       rule === undefined
-        ? `check the firewalls between the hosts and on the destination host (docs/firewalls.md), and 'iptables-legacy-save' on ${name}: those rules cannot be traced`
+        ? `check the firewalls between the hosts and on the destination host (docs/guides/firewalls.md), and 'iptables-legacy-save' on ${name}: those rules cannot be traced`
         : remedyOf(rule, name, snapshot.reports.get(at)?.dataPathPort || dataPathPortDefault),
   });
 }

@@ -58,7 +58,7 @@ function problemOf(snapshot: NetworkSnapshot, items: readonly ClosedPort[]): Net
           : `no connection from ${snapshot.nodeName(from)} to ${address} within 3 s`,
     remedy:
       rule === undefined
-        ? `open ${port} for the other nodes in the firewall on ${name}, and in firewalls and security groups between the hosts (docs/firewalls.md)`
+        ? `open ${port} for the other nodes in the firewall on ${name}, and in firewalls and security groups between the hosts (docs/guides/firewalls.md)`
         : remedyOf(rule, name, 0, `${path?.protocol} dport ${path?.port}`),
   });
 }

@@ -24,7 +24,7 @@ const staleTokens = ['invalid auth token', 'revision of auth store is old'];
 const advice: Readonly<Record<Refusal, string>> = {
   'too-large': "etcd refuses entries of this size: start it with '--max-request-bytes 2097152'",
   'no-space':
-    "etcd is full: compact and defragment it, then run 'etcdctl alarm disarm' (docs/etcd.md)",
+    "etcd is full: compact and defragment it, then run 'etcdctl alarm disarm' (docs/guides/etcd.md)",
   'too-many-requests': 'etcd is overloaded: try again in a moment',
   denied: "etcd denies access: check --store-auth, --store-cert and the user's role",
   compacted: 'the requested etcd revision has been compacted',

@@ -1,6 +1,6 @@
 /**
  * Sends Raft messages to one other manager over a dedicated socket, reconnecting when it breaks. A
- * gRPC stream would cost twice as much per message; see docs/decisions/0003-one-port.md.
+ * gRPC stream would cost twice as much per message; see docs/internals/decisions/0003-one-port.md.
  */
 import type { Socket } from 'node:net';
 import { messageOf } from '#lib';

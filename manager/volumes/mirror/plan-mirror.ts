@@ -1,6 +1,6 @@
 /**
  * Decides which copy of a volume may go on alone, and when there are two again. Pure. The rules and their reasons are in
- * docs/decisions/0011-fencing.md. Clocks decide only when something is tried, never whether it is safe.
+ * docs/internals/decisions/0011-fencing.md. Clocks decide only when something is tried, never whether it is safe.
  *
  *   ALONE -> ARMING -> PAIRED -> SEALING -> ALONE, with either copy as the primary
  *                        '-> MEETING -> ALONE, if neither can prove that it is current

@@ -1,4 +1,4 @@
-/** Decides whether the Traefik labels of a project become routes, and adds those to its stack (docs/traefik.md). */
+/** Decides whether the Traefik labels of a project become routes, and adds those to its stack (docs/guides/traefik.md). */
 import { UsageError } from '#lib';
 import { Protocol, SecretSpec, StackSecret } from '#proto';
 import type { ContainerSpec, ServiceSpec, StackSpec } from '#proto';

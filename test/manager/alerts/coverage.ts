@@ -17,7 +17,7 @@ import {
 
 const project = join(import.meta.dirname, '../../..');
 const read = (path: string): string => readFileSync(join(project, path), 'utf8');
-const page = read('docs/alerts.md');
+const page = read('docs/guides/alerts.md');
 
 /** The first group of each match in the files. */
 const found = (files: string, pattern: RegExp): readonly string[] =>

@@ -75,8 +75,8 @@ test('a task may be assigned, skip states, and end without a node', (t) => {
   t.notThrows(() => assertTransition(task(TaskState.PENDING, unwanted), ended));
 });
 
-test('docs/task-states.md matches the table', (t) => {
-  const page = new URL('../../../docs/task-states.md', import.meta.url);
+test('docs/internals/task-states.md matches the table', (t) => {
+  const page = new URL('../../../docs/internals/task-states.md', import.meta.url);
   const name = (state: TaskState): string => TaskStateNames[state] ?? '';
   const rows = taskTransitions.map(
     ({ from, owner, to }) => `| ${name(from)} | ${owner} | ${to.map(name).join(', ')} |`,

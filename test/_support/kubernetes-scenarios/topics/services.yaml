@@ -1,4 +1,4 @@
-# Services, DNS names and the variables for Services. docs/testing.md describes the format.
+# Services, DNS names and the variables for Services. docs/internals/testing.md describes the format.
 # No step connects to a cluster IP: test/e2e/namespaces.ts does that.
 
 # Answers with its host name on port 8080, and with "admin" on 9090. It is ready unless /tmp/unready exists.

@@ -1,4 +1,4 @@
-# Deployments, StatefulSets, DaemonSets, Jobs and CronJobs. docs/testing.md describes the format.
+# Deployments, StatefulSets, DaemonSets, Jobs and CronJobs. docs/internals/testing.md describes the format.
 
 x-container: &container
   name: main
