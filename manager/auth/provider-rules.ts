@@ -3,7 +3,7 @@ import { ProviderType } from '#proto';
 import type { Grant, LoginRule, Provider, ProviderSpec, User } from '#proto';
 import { quoted } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
-import { matchesStack } from './grants.ts';
+import { matchesStack } from '#spec/stack-label';
 
 type Claims = Readonly<Record<string, unknown>>;
 

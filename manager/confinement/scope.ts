@@ -2,9 +2,9 @@
 import { ClusterError } from '#lib';
 import { Role, RoleNames } from '#proto';
 import type { DockerSocket, Service } from '#proto';
-import { stackLabel } from '#scheduler';
+import { matchesStack, stackLabel } from '#spec/stack-label';
 import { quoted } from '#spec/validation';
-import { covers, matchesStack } from '../auth/grants.ts';
+import { covers } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { Need } from './fields.ts';

@@ -1,6 +1,5 @@
 /** Networks, volumes, secrets and configs that are offered to other stacks on purpose. Pure. */
-import { sharingLabel } from '#spec/stack-label';
-import { matchesStack } from '../auth/grants.ts';
+import { matchesStack, sharingLabel } from '#spec/stack-label';
 
 export { sharingLabel };
 

@@ -4,8 +4,7 @@
  */
 import { ClusterError } from '#lib';
 import type { Route, Service, ServiceSpec } from '#proto';
-import { stackLabel } from '#scheduler';
-import { matchesStack } from '../auth/grants.ts';
+import { matchesStack, stackLabel } from '#spec/stack-label';
 import { routeKey, routeKeys, routesOf, wildcardOver } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { ingressSpecOf, routedServices, servicesAt } from './routes.ts';

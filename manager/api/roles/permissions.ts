@@ -2,8 +2,7 @@
 import { ClusterError } from '#lib';
 import { Role } from '#proto';
 import type { Grant } from '#proto';
-import { stackLabel } from '#scheduler';
-import { matchesStack } from '../../auth/grants.ts';
+import { matchesStack, stackLabel } from '#spec/stack-label';
 import type { Subject } from '../../auth/subject.ts';
 import { methods } from '../methods.ts';
 import type { MethodDefinition } from '../methods.ts';

@@ -1,7 +1,7 @@
 /** Which zone a name belongs to, and who may have records there. Pure. */
 import { DnsEntry, DnsEntryState } from '#proto';
 import type { DnsZone } from '#proto';
-import { matchesStack } from '../../auth/grants.ts';
+import { matchesStack } from '#spec/stack-label';
 import type { ReadTransaction } from '../../store/types.ts';
 
 /** A name has 253 characters at most, and the cluster puts a label in front of it. */

@@ -5,7 +5,8 @@ import { catchUp } from '#daemon/manager/user-calls';
 import { ClusterError, seededRandom, silentLogger, silentMetrics, sleep } from '#lib';
 import { Authenticator } from '#manager/auth/authenticator';
 import { credentialReaper } from '#manager/auth/credential-reaper';
-import { covers, matchesStack } from '#manager/auth/grants';
+import { covers } from '#manager/auth/grants';
+import { matchesStack } from '#spec/stack-label';
 import { authenticationHandlers } from '#manager/auth/handlers';
 import { providerAccess } from '#manager/auth/oidc/login-handlers';
 import {
