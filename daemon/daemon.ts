@@ -1,5 +1,5 @@
 import { ClusterError, deferred, messageOf, sleep } from '#lib';
-import { parseUnlockKey } from '#manager/keys/index';
+import { parseUnlockKey } from '#manager/trust/keys/index';
 import {
   ControlService,
   InfoResponse,

@@ -6,7 +6,7 @@ import {
   certificateSigner,
   makeKeyAndRequest,
   makeRootCa,
-} from '#manager/ca/certificates-io';
+} from '#manager/trust/ca/certificates-io';
 import { version } from '#lib';
 import type { PrometheusMetrics } from '#lib/metrics-io';
 import { NodeRole } from '#proto';

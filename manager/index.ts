@@ -3,20 +3,20 @@
  * files inside this folder import each other directly.
  */
 export * from './store/index.ts';
-export * from './auth/index.ts';
-export * from './ca/index.ts';
-export * from './restore/index.ts';
-export * from './keys/index.ts';
+export * from './access/auth/index.ts';
+export * from './trust/ca/index.ts';
+export * from './cluster/restore/index.ts';
+export * from './trust/keys/index.ts';
 export { methods } from './api/index.ts';
 export type { MethodDefinition, MethodName } from './api/index.ts';
 export { checkedClusterSpec } from './cluster/write-cluster.ts';
-export type { AuditLog } from './audit/index.ts';
+export type { AuditLog } from './access/audit/index.ts';
 export { gatewayKeyOf } from './ingress/gateway-route.ts';
 export { Manager } from './manager.ts';
 export type { InitialObjects, ManagerOptions, ManagerTransport } from './manager-options.ts';
 export type { ForceNewClusterResult } from './replication/force-new-cluster.ts';
-export type { DispatcherHandlers } from './dispatcher/index.ts';
+export type { DispatcherHandlers } from './leader/dispatcher/index.ts';
 export type { GatewayStatus } from './replication/manager-report.ts';
 export type { ManagerHandlers } from './manager-handlers.ts';
-export { validateNodeSpec } from './nodes/write-node.ts';
+export { validateNodeSpec } from './cluster/write-node.ts';
 export type { RaftReceiver } from './replication/raft/transport-handlers.ts';

@@ -10,20 +10,20 @@ import type {
   RaftMembershipService,
 } from '#proto';
 import type { ImageIndex } from '#scheduler';
-import { authenticationHandlers } from './auth/handlers.ts';
-import { providerAccess } from './auth/oidc/login-handlers.ts';
-import { certificateHandlers, makeJoinToken } from './ca/index.ts';
-import type { CertificateSigner } from './ca/index.ts';
-import type { Alerts } from './alerts/index.ts';
-import type { AuditLog } from './audit/index.ts';
+import { authenticationHandlers } from './access/auth/handlers.ts';
+import { providerAccess } from './access/auth/oidc/login-handlers.ts';
+import { certificateHandlers, makeJoinToken } from './trust/ca/index.ts';
+import type { CertificateSigner } from './trust/ca/index.ts';
+import type { Alerts } from './monitoring/alerts/index.ts';
+import type { AuditLog } from './access/audit/index.ts';
 import { auditedLogins, auditServiceHandlers, controlHandlers } from './api/index.ts';
 import type { PackBackup } from './api/index.ts';
-import { dispatcherHandlers } from './dispatcher/index.ts';
-import type { Dispatcher, DispatcherHandlers } from './dispatcher/index.ts';
+import { dispatcherHandlers } from './leader/dispatcher/index.ts';
+import type { Dispatcher, DispatcherHandlers } from './leader/dispatcher/index.ts';
 import { clusterStatus } from './replication/cluster-status.ts';
 import { managerReport } from './replication/manager-report.ts';
 import type { DiskUsage } from './replication/manager-report.ts';
-import type { History } from './history/index.ts';
+import type { History } from './monitoring/history/index.ts';
 import { BlobFinder } from './images/index.ts';
 import type { ReportedImages } from './images/index.ts';
 import type { MembershipClient } from './replication/join-group.ts';
@@ -33,7 +33,7 @@ import type { Replication } from './replication/replication.ts';
 import { transportHandlers } from './replication/raft/transport-handlers.ts';
 import type { RaftReceiver } from './replication/raft/transport-handlers.ts';
 import type { Store } from './store/types.ts';
-import type { AgentRequestRouter } from './agent-requests/index.ts';
+import type { AgentRequestRouter } from './base/agent-requests/index.ts';
 import type { Calculations } from './autoscaler/index.ts';
 
 /** The handlers of all services of a manager. */

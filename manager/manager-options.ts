@@ -2,17 +2,17 @@
 import type { ClusterError, Ms } from '#lib';
 import type { Cluster, Node } from '#proto';
 import type { Disk, LogCipher, MemberId, RaftNodeOptions, Transport } from 'raft-ts';
-import type { AlertSender } from './alerts/index.ts';
-import type { CertificateSigner } from './ca/index.ts';
+import type { AlertSender } from './monitoring/alerts/index.ts';
+import type { CertificateSigner } from './trust/ca/index.ts';
 import type { PackBackup } from './api/index.ts';
-import type { HistoryPeer } from './history/index.ts';
+import type { HistoryPeer } from './monitoring/history/index.ts';
 import type { OpenZone } from './ingress/dns/provider.ts';
 import type { MembershipClient } from './replication/join-group.ts';
-import type { LoopDependencies, LoopFactories } from './loops/leader-loops.ts';
+import type { LoopDependencies, LoopFactories } from './base/loops/leader-loops.ts';
 import type { DiskUsage, GatewayStatus } from './replication/manager-report.ts';
 import type { MemberAddress } from './replication/raft-wire.ts';
 import type { Replication, ReplicationDependencies } from './replication/replication.ts';
-import type { SeedState } from './restore/index.ts';
+import type { SeedState } from './cluster/restore/index.ts';
 import type { CommitRingLimits } from './store/commit-ring.ts';
 
 /** Sends Raft messages to other managers. */

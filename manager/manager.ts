@@ -4,23 +4,23 @@ import type { Task } from '#proto';
 import { ImageIndex } from '#scheduler';
 import { ImageCopier, ImagePruner, ReportedImages } from './images/index.ts';
 import type { MemberId } from 'raft-ts';
-import { credentialReaper } from './auth/credential-reaper.ts';
-import { askProxy } from './agent-requests/ask-proxy.ts';
-import { AddressLoop, observeAddresses } from './addresses/index.ts';
-import { Alerts } from './alerts/index.ts';
-import { AuditLog } from './audit/index.ts';
-import { History, OutputCollector } from './history/index.ts';
-import { loginRefresher } from './auth/oidc/login-refresher.ts';
-import { RootRotator } from './ca/root-rotator.ts';
+import { credentialReaper } from './access/auth/credential-reaper.ts';
+import { askProxy } from './base/agent-requests/ask-proxy.ts';
+import { AddressLoop, observeAddresses } from './ingress/addresses/index.ts';
+import { Alerts } from './monitoring/alerts/index.ts';
+import { AuditLog } from './access/audit/index.ts';
+import { History, OutputCollector } from './monitoring/history/index.ts';
+import { loginRefresher } from './access/auth/oidc/login-refresher.ts';
+import { RootRotator } from './trust/ca/root-rotator.ts';
 import { joinGroup } from './replication/join-group.ts';
-import type { LoopDependencies, LoopFactories } from './loops/leader-loops.ts';
+import type { LoopDependencies, LoopFactories } from './base/loops/leader-loops.ts';
 import { Leadership } from './replication/leadership.ts';
 import { managerHandlers } from './manager-handlers.ts';
 import type { ManagerHandlers } from './manager-handlers.ts';
-import { assertTransition } from './tasks/task-transitions.ts';
-import { CanaryWatcher } from './orchestrator/index.ts';
-import { requireCommandAuthor } from './confinement/index.ts';
-import { Dispatcher } from './dispatcher/index.ts';
+import { assertTransition } from './base/tasks/task-transitions.ts';
+import { CanaryWatcher } from './leader/orchestrator/index.ts';
+import { requireCommandAuthor } from './access/confinement/index.ts';
+import { Dispatcher } from './leader/dispatcher/index.ts';
 import { Demand } from './ingress/demand.ts';
 import { loadMember, newRaftId, saveMember } from './replication/member-file.ts';
 import type { MemberRecord } from './replication/member-file.ts';
@@ -51,11 +51,11 @@ import {
   observeVolumes,
   snapshotSchedule,
 } from './volumes/index.ts';
-import { AgentRequestRouter, hostsIn } from './agent-requests/index.ts';
+import { AgentRequestRouter, hostsIn } from './base/agent-requests/index.ts';
 import type { ManagerOptions, ManagerTransport } from './manager-options.ts';
 import { Autoscaler } from './autoscaler/index.ts';
 import type { Calculations } from './autoscaler/index.ts';
-import { recentUsage } from './usage/index.ts';
+import { recentUsage } from './monitoring/usage/index.ts';
 
 /** How long a joining member waits to become a voter; promotion continues in the background afterwards. */
 const voterWaitMs: Ms = 15_000;

@@ -1,15 +1,15 @@
-import { Allocator } from './allocator/index.ts';
-import type { LeaderLoop, LoopDependencies } from './loops/leader-loops.ts';
+import { Allocator } from './leader/allocator/index.ts';
+import type { LeaderLoop, LoopDependencies } from './base/loops/leader-loops.ts';
 import {
   ConstraintEnforcer,
   Dependencies,
   ReplacedFiles,
   ServiceOrchestrator,
   TaskReaper,
-} from './orchestrator/index.ts';
-import { Rebalancer } from './rebalancing/index.ts';
-import { SchedulingLoop } from './scheduling/index.ts';
-import { StackLoop } from './stacks/index.ts';
+} from './leader/orchestrator/index.ts';
+import { Rebalancer } from './leader/rebalancing/index.ts';
+import { SchedulingLoop } from './leader/scheduling/index.ts';
+import { StackLoop } from './workloads/stacks/index.ts';
 
 /**
  * Factories of the loops that create tasks for services, allocate addresses, schedule and clean up, in

@@ -5,7 +5,7 @@ import type { ClusterError } from '#lib';
  *
  * - The node: add a handler with a name of your own to `handlers` of `agent/streams/stream-server.ts`.
  * - A manager that is the other end: `StreamHub.expect`, then ask the leader to send WorkOpenStream to the node.
- * - Two nodes: `connectNodes` of `manager/streams/open-stream.ts`. Any manager relays the bytes without reading them.
+ * - Two nodes: `connectNodes` of `manager/base/streams/open-stream.ts`. Any manager relays the bytes without reading them.
  *
  * Nodes only connect to managers, as for everything else. Streams are independent of the agents' sessions: a stream continues
  * when the leader changes.

@@ -1,6 +1,6 @@
 /**
  * The scheduler: decides which node runs each task. A pure, synchronous library without I/O, timers or randomness:
- * a view of the cluster and pending tasks in, decisions with reasons out. manager/scheduling connects it to the store.
+ * a view of the cluster and pending tasks in, decisions with reasons out. manager/leader/scheduling connects it to the store.
  *
  *   const view = new ClusterView();             // fed with the store's events
  *   const { placed, unplaced } = place(view, pendingTasks, { nowMs });

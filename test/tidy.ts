@@ -54,7 +54,7 @@ const entryPoints = [
 /** Additional entry points for the composition root, which wires the adapters together. */
 const adapterEntryPoints = [
   /^#(?:manager|agent)\/(?:.*-io|.*\/index)$/,
-  /^#manager\/(?:ca\/[a-z-]+|store\/stored-versions)$/,
+  /^#manager\/(?:trust\/ca\/[a-z-]+|store\/stored-versions)$/,
 ];
 
 const sources = files.filter((file) => /\.tsx?$/.test(file) && !file.startsWith('proto/gen/'));
@@ -190,7 +190,7 @@ test('a worker loads no code of managers, and no module that takes much memory',
     }
   t.true(loaded.has('agent/session/session.ts'));
   const unneeded =
-    /^(?:gateway|scheduler|spec\/(?!template|stack-label)|manager\/(?!ca\/|keys\/|store\/stored-versions))/;
+    /^(?:gateway|scheduler|spec\/(?!template|stack-label)|manager\/(?!trust\/|store\/stored-versions))/;
   t.deepEqual(
     [...loaded].filter((file) => unneeded.test(file)),
     [],

@@ -9,7 +9,7 @@ import type { InitRequest } from '#proto';
 import type { NodeRecord } from '../node-files/node-record.ts';
 import type { TlsMaterial } from '../tls/peer-identity.ts';
 
-/** Creates keys and certificates; implemented by `#manager/ca/certificates-io`. */
+/** Creates keys and certificates; implemented by `#manager/trust/ca/certificates-io`. */
 export interface CertificateFactory {
   readonly signer: CertificateSigner;
   makeRoot(clusterId: string, nowMs: number): Promise<RootKeyPair>;

@@ -1,4 +1,4 @@
-import { formatUnlockKey } from '#manager/keys/index';
+import { formatUnlockKey } from '#manager/trust/keys/index';
 import { InitResponse } from '#proto';
 import type { ClusterLock, JoinTokens } from '#proto';
 import type { NodeRecord } from '../node-files/node-record.ts';

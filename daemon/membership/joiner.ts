@@ -1,6 +1,6 @@
 import { ClusterError, backoffMs, messageOf, untilSuccess } from '#lib';
 import type { Clock, ErrorCode, Logger, Random } from '#lib';
-import { parseJoinToken } from '#manager/ca/join-token';
+import { parseJoinToken } from '#manager/trust/ca/join-token';
 import { managerPortDefault } from '#proto';
 import type { CertificateResponse, JoinRequest } from '#proto';
 import {

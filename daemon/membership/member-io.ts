@@ -4,9 +4,9 @@
  */
 import { Wakeup, ClusterError, hasCode, messageOf, sleep } from '#lib';
 import type { InitialObjects, SeedState } from '#manager';
-import { renewalRetryMs } from '#manager/ca/renewal';
-import { effectiveRole } from '#manager/ca/roles';
-import { readNodeCertificate } from '#manager/ca/certificates-io';
+import { renewalRetryMs } from '#manager/trust/ca/renewal';
+import { effectiveRole } from '#manager/trust/ca/roles';
+import { readNodeCertificate } from '#manager/trust/ca/certificates-io';
 import { DispatcherService, NodeData, NodeRole } from '#proto';
 import type { ControlService, Handlers, SessionInfo } from '#proto';
 import { callUnary } from '#proto/rpc';

@@ -1,7 +1,7 @@
 /** Administrative operations on a cluster node; most of them restart its manager. */
 import { ClusterError, messageOf, sleep } from '#lib';
-import { signingRoot, trustBundle } from '#manager/ca/root-rotation';
-import { certificateLifeDefaultMs } from '#manager/ca/signer';
+import { signingRoot, trustBundle } from '#manager/trust/ca/root-rotation';
+import { certificateLifeDefaultMs } from '#manager/trust/ca/signer';
 import { GetManagerReportRequest, ManagerState, NodeRole, RaftMembershipService } from '#proto';
 import type { ManagerReport } from '#proto';
 import { callUnary } from '#proto/rpc';

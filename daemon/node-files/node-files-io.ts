@@ -5,7 +5,7 @@ import { assert, ClusterError, messageOf } from '#lib';
 import type { Ms, Random } from '#lib';
 import { makeFolders } from '#lib/folders-io';
 import { requireCertificates, requireKeyPair } from '#lib/pem-files-io';
-import { FileKey, Keyring } from '#manager/keys/keyring-io';
+import { FileKey, Keyring } from '#manager/trust/keys/keyring-io';
 import { damaged, formatNodeRecord, formatSealedJoin, parseJoinRecord } from './node-record.ts';
 import { parseNodeRecord, parseSealedJoin, unusable } from './node-record.ts';
 import type { JoinRecord, NodeFiles, NodeRecord } from './node-record.ts';

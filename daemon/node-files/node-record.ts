@@ -3,7 +3,7 @@ import type { Ms } from '#lib';
 import { NodeRole } from '#proto';
 import type { Availability } from '#proto';
 import type { FileCipher } from '#agent';
-import type { Keyring } from '#manager/keys/keyring-io';
+import type { Keyring } from '#manager/trust/keys/keyring-io';
 import type { TlsMaterial } from '../tls/peer-identity.ts';
 
 /** This host's membership in a cluster; stored as `node.json` in the data directory. */

@@ -1,7 +1,7 @@
 import { ClusterError } from '#lib';
 import { NodeRole } from '#proto';
 import type { Caller, Node } from '#proto';
-import { backdateMs } from '#manager/ca/renewal';
+import { backdateMs } from '#manager/trust/ca/renewal';
 import type { Counter, Logger, Ms } from '#lib';
 import type { PeerIdentity } from './peer-identity.ts';
 

@@ -4,9 +4,9 @@
  */
 import { Wakeup, messageOf } from '#lib';
 import type { Gauge, Ms } from '#lib';
-import { renewalAtMs, renewalRetryMs } from '#manager/ca/renewal';
-import { readNodeCertificate, rootsOf, signerOf } from '#manager/ca/certificates-io';
-import { digestOf } from '#manager/ca/x509-io';
+import { renewalAtMs, renewalRetryMs } from '#manager/trust/ca/renewal';
+import { readNodeCertificate, rootsOf, signerOf } from '#manager/trust/ca/certificates-io';
+import { digestOf } from '#manager/trust/ca/x509-io';
 import type { SessionInfo } from '#proto';
 import type { Channels } from './manager-channels-io.ts';
 import type { CertificateFactory } from '../membership/create-cluster.ts';

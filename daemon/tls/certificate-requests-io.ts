@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:net';
 import { ClusterError } from '#lib';
-import { parseJoinToken } from '#manager/ca/join-token';
+import { parseJoinToken } from '#manager/trust/ca/join-token';
 import { storeVersion } from '#manager/store/stored-versions';
 import { CertificateAuthorityService, GetRootCertificateRequest } from '#proto';
 import { IssueCertificateRequest, RenewCertificateRequest } from '#proto';

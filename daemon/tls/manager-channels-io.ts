@@ -3,7 +3,7 @@
  */
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
-import { managerServerName } from '#manager/ca/signer';
+import { managerServerName } from '#manager/trust/ca/signer';
 import { channelOptions, grpc } from '#proto/rpc';
 import { raftLinkProtocol, sessionProtocol, streamProtocol, taskSocketProtocol } from '#proto';
 import { splitHostPort } from '../options/addresses.ts';

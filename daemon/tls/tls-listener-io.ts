@@ -9,7 +9,7 @@ import tls from 'node:tls';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { ClusterError, Pacer, KeyedWorkQueue, rateLimitedLogger, messageOf } from '#lib';
 import type { Clock, Counter, Logger, Metrics, Ms } from '#lib';
-import { identityOf, rootsOf, trustedRootOf } from '#manager/ca/certificates-io';
+import { identityOf, rootsOf, trustedRootOf } from '#manager/trust/ca/certificates-io';
 import { clientProtocol } from '#proto/client-link-io';
 import { grpc } from '#proto/rpc';
 import type { IncomingCall } from '#proto/serve-io';

@@ -20,7 +20,7 @@ import {
   removeSilence,
   testMessage,
   updateRule,
-} from '../alerts/index.ts';
+} from '../monitoring/alerts/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 

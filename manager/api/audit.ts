@@ -8,14 +8,14 @@ import {
   isRevocable,
 } from '#proto';
 import type { AuditService, AuthenticationService, Handlers } from '#proto';
-import { isAuditOn, isOfUser, recordsSince } from '../audit/index.ts';
-import type { AuditedCall, AuditLog } from '../audit/index.ts';
+import { isAuditOn, isOfUser, recordsSince } from '../access/audit/index.ts';
+import type { AuditedCall, AuditLog } from '../access/audit/index.ts';
 import type { Store } from '../store/types.ts';
-import { methods } from './methods.ts';
-import type { MethodName } from './methods.ts';
+import { methods } from '../access/methods.ts';
+import type { MethodName } from '../access/methods.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
-import type { AnyHandler } from './roles/scoped-calls.ts';
+import type { AnyHandler } from '../access/roles/scoped-calls.ts';
 
 type Call = Omit<AuditedCall, 'resource'> & { readonly method: MethodName };
 

@@ -3,16 +3,16 @@ import { ClusterError, rateLimitedLogger, withDeadline } from '#lib';
 import type { Ms } from '#lib';
 import { ControlService, isRevocable } from '#proto';
 import type { CallContext, Caller } from '#proto';
-import { invalidCredential, subjectOf } from '../auth/subject.ts';
-import type { Subject } from '../auth/subject.ts';
+import { invalidCredential, subjectOf } from '../access/auth/subject.ts';
+import type { Subject } from '../access/auth/subject.ts';
 import { auditedCall } from './audit.ts';
-import { methods } from './methods.ts';
-import type { MethodName } from './methods.ts';
+import { methods } from '../access/methods.ts';
+import type { MethodName } from '../access/methods.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
-import { OpenStreams, requireStillHeld } from './roles/open-streams.ts';
-import { isPermitted, refusalOf } from './roles/permissions.ts';
-import type { AnyHandler } from './roles/scoped-calls.ts';
-import { endedTask } from '../auth/task-subject.ts';
+import { OpenStreams, requireStillHeld } from '../access/roles/open-streams.ts';
+import { isPermitted, refusalOf } from '../access/roles/permissions.ts';
+import type { AnyHandler } from '../access/roles/scoped-calls.ts';
+import { endedTask } from '../access/auth/task-subject.ts';
 
 export type AuthorizeOptions = Pick<
   ControlOptions,

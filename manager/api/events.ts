@@ -3,7 +3,7 @@ import { EventGap, ListEventsResponse, Role } from '#proto';
 import type { RecordedEvent } from '#proto';
 import { stackLabel } from '#scheduler';
 import { eventTypes } from '#spec/events/describe';
-import { readEventPage } from '../history/index.ts';
+import { readEventPage } from '../monitoring/history/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { CallerScope, ControlHandlers, ControlOptions } from './options.ts';
 

@@ -22,15 +22,20 @@ import { checkedFile } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { requireStillUsable } from '../ingress/certificates/own-certificates-io.ts';
 import { committed } from './committed.ts';
-import { requireUnusedFile, servicesWith, userOf } from '../secrets/file-users.ts';
+import { requireUnusedFile, servicesWith, userOf } from '../workloads/secrets/file-users.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
 import type { Page } from './pages.ts';
-import { redactFile } from '../objects/redact.ts';
-import { findFile } from '../objects/refs.ts';
-import type { FileKind } from '../objects/refs.ts';
-import { createFile, relabelFile, rotateFile, useRevision } from '../secrets/write-file.ts';
-import type { File } from '../secrets/write-file.ts';
+import { redactFile } from '../base/objects/redact.ts';
+import { findFile } from '../base/objects/refs.ts';
+import type { FileKind } from '../base/objects/refs.ts';
+import {
+  createFile,
+  relabelFile,
+  rotateFile,
+  useRevision,
+} from '../workloads/secrets/write-file.ts';
+import type { File } from '../workloads/secrets/write-file.ts';
 
 type FileHandlers = Pick<
   ControlHandlers,

@@ -10,15 +10,15 @@ import type {
   RootCa,
 } from '#proto';
 import type { ImageIndex } from '#scheduler';
-import type { Alerts } from '../alerts/index.ts';
-import type { AuditLog } from '../audit/index.ts';
-import type { CertificateSigner } from '../ca/signer.ts';
-import type { Confinement } from '../confinement/index.ts';
-import type { History } from '../history/index.ts';
+import type { Alerts } from '../monitoring/alerts/index.ts';
+import type { AuditLog } from '../access/audit/index.ts';
+import type { CertificateSigner } from '../trust/ca/signer.ts';
+import type { Confinement } from '../access/confinement/index.ts';
+import type { History } from '../monitoring/history/index.ts';
 import type { BlobFinder, ReportedImages } from '../images/index.ts';
 import type { OpenZone } from '../ingress/dns/provider.ts';
 import type { ReadTransaction, Store } from '../store/types.ts';
-import type { AgentRequestRouter } from '../agent-requests/index.ts';
+import type { AgentRequestRouter } from '../base/agent-requests/index.ts';
 import type { Calculations } from '../autoscaler/index.ts';
 
 /** The current Raft status of one manager. */

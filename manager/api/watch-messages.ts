@@ -16,7 +16,7 @@ import {
 import type { AnyObject, Commit, StoreEvent, TableName } from '../store/types.ts';
 import { withManagerStatus } from './cluster/manager-status.ts';
 import type { ManagerReachability } from './options.ts';
-import { redactFile, redactService, redactTask } from '../objects/redact.ts';
+import { redactFile, redactService, redactTask } from '../base/objects/redact.ts';
 
 /** Maximum size of one message, bytes; a larger object gets a message of its own. */
 const messageBytesMax = 1 << 20;

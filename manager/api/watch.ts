@@ -2,9 +2,9 @@ import { ClusterError, hasCode } from '#lib';
 import type { Timer } from '#lib';
 import type { WatchRequest, WatchResponse } from '#proto';
 import type { Commit, ReadTransaction, Store, StoreEvent, Watch } from '../store/types.ts';
-import { Channel, abortWith } from '../agent-requests/index.ts';
+import { Channel, abortWith } from '../base/agent-requests/index.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
-import { findService } from '../objects/refs.ts';
+import { findService } from '../base/objects/refs.ts';
 import { WatchMessages, bookmark } from './watch-messages.ts';
 
 /** Commits queued for one watch; when full, the stream ends with LIMIT_EXCEEDED. */

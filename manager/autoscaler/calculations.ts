@@ -4,7 +4,7 @@ import { replicasOf } from '#proto';
 import type { Service } from '#proto';
 import { autoscaleText } from '#spec/service/syntax/autoscale';
 import { ago } from '#spec/units';
-import { isHalted } from '../tasks/halted.ts';
+import { isHalted } from '../base/tasks/halted.ts';
 
 /** The steps, by service id. */
 export type Calculations = Map<string, readonly string[]>;

@@ -4,7 +4,7 @@ import type { Ms } from '#lib';
 import { LogDrain } from '#proto';
 import type { CreateLogDrainRequest } from '#proto';
 import { invalid, limits, quoted, validateName } from '#spec/validation';
-import { clusterOf } from '../objects/refs.ts';
+import { clusterOf } from '../base/objects/refs.ts';
 import type { WriteTransaction } from '../store/types.ts';
 
 const types = ['https', 'http', 'syslog+tls', 'syslog+tcp', 'syslog+udp'];

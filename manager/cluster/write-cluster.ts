@@ -14,15 +14,18 @@ import {
   validateLabels,
   validateName,
 } from '#spec/validation';
-import { managersWithoutRotation, withRotation } from '../ca/root-rotation.ts';
-import type { Successor } from '../ca/signer.ts';
-import { certificateLifeDefaultMs, certificateLifeMinMs } from '../ca/signer.ts';
-import { lockFor } from '../keys/cluster-lock.ts';
-import { checkedNetworkDefaults, requireSameDefaults } from '../networks/network-defaults.ts';
-import { clusterOf } from '../objects/refs.ts';
+import { managersWithoutRotation, withRotation } from '../trust/ca/root-rotation.ts';
+import type { Successor } from '../trust/ca/signer.ts';
+import { certificateLifeDefaultMs, certificateLifeMinMs } from '../trust/ca/signer.ts';
+import { lockFor } from '../trust/keys/cluster-lock.ts';
+import {
+  checkedNetworkDefaults,
+  requireSameDefaults,
+} from '../workloads/networks/network-defaults.ts';
+import { clusterOf } from '../base/objects/refs.ts';
 import type { WriteTransaction } from '../store/types.ts';
 import { nextDefaultCopies } from '../volumes/require-copies.ts';
-import { nextGatewayPort, validateGatewayPort } from '../networks/gateway-port.ts';
+import { nextGatewayPort, validateGatewayPort } from '../workloads/networks/gateway-port.ts';
 import { requireRoutesFit, validateIngressSpec } from '../ingress/ingress-spec.ts';
 
 /** Used for fields that are 0 in a cluster spec. */

@@ -2,7 +2,7 @@
 import { ClusterError, hasCode, messageOf, sleep, withDeadline } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';
 import { ImageDigest, WorkResolveImage } from '#proto';
-import type { AgentRequestRouter } from '../agent-requests/index.ts';
+import type { AgentRequestRouter } from '../base/agent-requests/index.ts';
 import { isDigest } from './reported-images.ts';
 import type { ReportedImages } from './reported-images.ts';
 import type { ImageToResolve } from './service-digests.ts';

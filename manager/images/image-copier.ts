@@ -2,7 +2,7 @@
 import { messageOf, withDeadline } from '#lib';
 import type { Clock, Logger, Ms, Timer } from '#lib';
 import { NodeState, WorkPullImage } from '#proto';
-import type { AgentRequestRouter } from '../agent-requests/index.ts';
+import type { AgentRequestRouter } from '../base/agent-requests/index.ts';
 import type { Store } from '../store/types.ts';
 import type { ReportedImages } from './reported-images.ts';
 

@@ -3,7 +3,7 @@ import type { Clock, Ms } from '#lib';
 import { WorkPruneImages } from '#proto';
 import type { ImageDigest, PrunedImages, Service, TaskSpec } from '#proto';
 import type { Store } from '../store/types.ts';
-import type { AgentRequestRouter } from '../agent-requests/index.ts';
+import type { AgentRequestRouter } from '../base/agent-requests/index.ts';
 import type { ReportedImages } from './reported-images.ts';
 
 export interface PruneOptions {

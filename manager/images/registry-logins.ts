@@ -3,7 +3,7 @@ import { ClusterError } from '#lib';
 import { RegistryLogin, registryName } from '#proto';
 import type { RegistryAuth } from '#proto';
 import { invalid, limits, quoted } from '#spec/validation';
-import { clusterOf } from '../objects/refs.ts';
+import { clusterOf } from '../base/objects/refs.ts';
 import type { WriteTransaction } from '../store/types.ts';
 
 export function registryOf(text: string): string {

@@ -3,8 +3,8 @@ import { UpdateState } from '#proto';
 import type { IngressSpec, Node, Service, ServiceSpec } from '#proto';
 import { routeKeys, routesOf } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
-import { isHalted } from '../tasks/halted.ts';
-import { updateStateOf } from '../tasks/update-state.ts';
+import { isHalted } from '../base/tasks/halted.ts';
+import { updateStateOf } from '../base/tasks/update-state.ts';
 import { gatewayRouteOf } from './gateway-route.ts';
 
 /** The ports on which the proxies listen. */

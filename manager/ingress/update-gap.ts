@@ -3,11 +3,11 @@ import type { Ms } from '#lib';
 import { UpdateState } from '#proto';
 import type { Service, ServiceSpec } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
-import { isHalted } from '../tasks/halted.ts';
-import { isRouteTarget } from '../tasks/network-needs.ts';
-import { isRunning, isWanted } from '../tasks/task-state.ts';
-import { isInDeployment } from '../tasks/update-order.ts';
-import { isUpdating, updateStateOf } from '../tasks/update-state.ts';
+import { isHalted } from '../base/tasks/halted.ts';
+import { isRouteTarget } from '../base/tasks/network-needs.ts';
+import { isRunning, isWanted } from '../base/tasks/task-state.ts';
+import { isInDeployment } from '../base/tasks/update-order.ts';
+import { isUpdating, updateStateOf } from '../base/tasks/update-state.ts';
 
 /** Long enough for a version that never listens to fail, and for the former one to start again. */
 export const gapHoldMs: Ms = 5 * 60_000;

@@ -1,7 +1,7 @@
 import { Wakeup, hasCode, messageOf } from '#lib';
 import type { Clock, Gauge, Logger, Metrics, Ms, Timer } from '#lib';
-import { LeaderLoops } from '../loops/leader-loops.ts';
-import type { LoopFactories } from '../loops/leader-loops.ts';
+import { LeaderLoops } from '../base/loops/leader-loops.ts';
+import type { LoopFactories } from '../base/loops/leader-loops.ts';
 import type { Replication } from './replication.ts';
 import type { Store, Subscription } from '../store/types.ts';
 

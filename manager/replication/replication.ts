@@ -7,8 +7,8 @@ import type {
   SnapshotMeta,
 } from 'raft-ts';
 import type { ClusterError, Ms } from '#lib';
-import type { LoopDependencies } from '../loops/leader-loops.ts';
-import type { SeedState } from '../restore/index.ts';
+import type { LoopDependencies } from '../base/loops/leader-loops.ts';
+import type { SeedState } from '../cluster/restore/index.ts';
 import type { ReplicatedState, Replicator } from '../store/replicator.ts';
 import type { Subscription } from '../store/types.ts';
 import type { ReplicationStatus } from './replication-status.ts';

@@ -7,13 +7,13 @@ import { clusterVolumesOf, mountDisksOf, mountStorageOf } from '#spec/template/t
 import type { Node, Task, VolumeStorage } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { WriteTransaction } from '../store/types.ts';
-import { areSameDigests, isSame } from '../tasks/task-comparer.ts';
+import { areSameDigests, isSame } from '../base/tasks/task-comparer.ts';
 import {
   isLeaving,
   isMountedAnywhere,
   stopsClients,
   volumeIndexOf,
-} from '../tasks/volume-location.ts';
+} from '../base/tasks/volume-location.ts';
 import { withDefaultCopies } from './require-copies.ts';
 import { startEmpty, withPresentDisk } from './volume-changes.ts';
 

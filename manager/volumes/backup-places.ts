@@ -4,7 +4,7 @@ import { MountKind, backupOwner, writtenMountsOf } from '#proto';
 import type { Node, ServiceSpec, Volume } from '#proto';
 import { satisfiesPlacement } from '#scheduler';
 import { parseNodePath, sameNodeWarning } from '#spec/validation';
-import { clusterOf, findNode } from '../objects/refs.ts';
+import { clusterOf, findNode } from '../base/objects/refs.ts';
 import type { ReadTransaction } from '../store/types.ts';
 
 /** From this cluster version on, an agent lists and reads archives, and its retention knows their owners. */

@@ -4,9 +4,9 @@ import type { Clock, Ms } from '#lib';
 import { WorkBackupCommand, WorkDown, WorkRestic } from '#proto';
 import type { BackupArchive, Task, Volume } from '#proto';
 import { shortDuration } from '#spec/units';
-import { firstAnswer } from '../agent-requests/first-answer.ts';
-import { printable } from '../agent-requests/index.ts';
-import type { AgentExchange, AgentRequestRouter } from '../agent-requests/index.ts';
+import { firstAnswer } from '../base/agent-requests/first-answer.ts';
+import { printable } from '../base/agent-requests/index.ts';
+import type { AgentExchange, AgentRequestRouter } from '../base/agent-requests/index.ts';
 import type { ResticJob } from './restic-repositories.ts';
 
 /** For starting and killing the command. */

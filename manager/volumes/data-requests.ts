@@ -21,15 +21,15 @@ import {
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import { operationStates } from '#spec/volume-text';
-import { findNode, findVolume } from '../objects/refs.ts';
+import { findNode, findVolume } from '../base/objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../store/types.ts';
-import { isWanted } from '../tasks/task-state.ts';
+import { isWanted } from '../base/tasks/task-state.ts';
 import {
   endangersKept,
   isLost,
   isMountedAnywhere,
   volumeIndexOf,
-} from '../tasks/volume-location.ts';
+} from '../base/tasks/volume-location.ts';
 import { mirrorObstacle } from '#spec/mirror-text';
 import { diskObstacle } from './plan-operation.ts';
 import { servingObstacle } from './served-volumes.ts';

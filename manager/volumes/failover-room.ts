@@ -3,7 +3,7 @@ import { allocatableOf, reservationsOf } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import { fitBeside } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
-import { isOnNode } from '../tasks/task-state.ts';
+import { isOnNode } from '../base/tasks/task-state.ts';
 import { usersOf } from './volume-users.ts';
 
 /**

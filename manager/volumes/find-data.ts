@@ -1,7 +1,7 @@
 /** Finds a volume's data in the reports of the nodes, when its record may be wrong. Pure. */
 import { CopyPhase, NodeState, heldCopy } from '#proto';
 import type { HeldCopy, Node, Volume } from '#proto';
-import { isLeaving } from '../tasks/volume-location.ts';
+import { isLeaving } from '../base/tasks/volume-location.ts';
 import { isComplete } from './volume-changes.ts';
 
 export interface FoundCopy extends HeldCopy {

@@ -3,7 +3,7 @@ import { Availability, NodeState } from '#proto';
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
-import { pendingBytesIn } from '../tasks/volume-location.ts';
+import { pendingBytesIn } from '../base/tasks/volume-location.ts';
 import { hostOf, nameOf, refused } from './data-requests.ts';
 import { diskObstacle } from './plan-operation.ts';
 

@@ -9,7 +9,7 @@ import { Availability, NodeState, VolumeStandby, heldCopy, isPresent, standbyCop
 import type { Node, Task, Volume } from '#proto';
 import { acceptsTask } from '#scheduler';
 import { idleRecordMs } from '#spec/volume-text';
-import { isLeaving } from '../tasks/volume-location.ts';
+import { isLeaving } from '../base/tasks/volume-location.ts';
 import { diskObstacle } from './plan-operation.ts';
 
 /** A standby copy is made elsewhere when its node has been down for this long. */

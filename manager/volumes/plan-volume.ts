@@ -35,7 +35,7 @@ import {
   withReportedDisk,
 } from './plan-operation.ts';
 import { servingObstacle } from './served-volumes.ts';
-import { endangersKept, isLeaving, isMountedAnywhere } from '../tasks/volume-location.ts';
+import { endangersKept, isLeaving, isMountedAnywhere } from '../base/tasks/volume-location.ts';
 import {
   abandonMove,
   adoptCopy,

@@ -4,7 +4,7 @@ import type { Ms } from '#lib';
 import { ResticBackup, ResticRepository, WorkSendVolume } from '#proto';
 import type { Node, Volume, VolumeBackupPolicy, WorkRestic } from '#proto';
 import { parseStoreUrl } from '#spec/validation';
-import { findNode } from '../objects/refs.ts';
+import { findNode } from '../base/objects/refs.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { ownerOfBackups } from './backup-places.ts';
 import { hostOf, refused } from './data-requests.ts';

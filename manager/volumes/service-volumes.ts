@@ -8,9 +8,9 @@ import { stackLabel } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
 import { slotMounting } from './claims.ts';
 import { clientsOf } from './served-volumes.ts';
-import { isGlobal, replicasOf } from '../tasks/service-config.ts';
-import { isOnNode } from '../tasks/task-state.ts';
-import { isMountedAnywhere } from '../tasks/volume-location.ts';
+import { isGlobal, replicasOf } from '../base/tasks/service-config.ts';
+import { isOnNode } from '../base/tasks/task-state.ts';
+import { isMountedAnywhere } from '../base/tasks/volume-location.ts';
 
 const namedMax = 5;
 

@@ -3,7 +3,7 @@ import { messageOf } from '#lib';
 import type { Ms } from '#lib';
 import { VolumeBackup, timedSnapshotId } from '#proto';
 import type { Volume } from '#proto';
-import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
+import type { LeaderLoop, LoopDependencies } from '../base/loops/leader-loops.ts';
 import { takeSnapshots } from './node-requests.ts';
 import type { SizedRequests } from './node-requests.ts';
 import { canTakeSnapshot, groupsOf } from './volume-groups.ts';

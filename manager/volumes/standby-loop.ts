@@ -3,9 +3,9 @@ import { hasCode, messageOf, sleep } from '#lib';
 import type { Counter, Ms } from '#lib';
 import { CopyPhase, NodeState, VolumeSendMode, hasSnapshots, snapshotId } from '#proto';
 import type { Node, Volume } from '#proto';
-import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
+import type { LeaderLoop, LoopDependencies } from '../base/loops/leader-loops.ts';
 import type { ReadTransaction } from '../store/types.ts';
-import { pendingBytesIn } from '../tasks/volume-location.ts';
+import { pendingBytesIn } from '../base/tasks/volume-location.ts';
 import { nextUserOf } from './claims.ts';
 import { dataOf, lineageOf, removeSnapshots, takeSnapshots } from './node-requests.ts';
 import {

@@ -1,7 +1,7 @@
 import { isServed } from '#proto';
 import type { Task, Volume } from '#proto';
 import type { ReadTransaction } from '../store/types.ts';
-import { isLeaving, isMountedAnywhere, stopsClients } from '../tasks/volume-location.ts';
+import { isLeaving, isMountedAnywhere, stopsClients } from '../base/tasks/volume-location.ts';
 
 /**
  * How a task's volumes affect its placement. `leave`: one is moving to another node, and the task must stop first.

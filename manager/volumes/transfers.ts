@@ -16,8 +16,8 @@ import type {
   AgentExchange,
   AgentRequestKind,
   AgentRequestRouter,
-} from '../agent-requests/index.ts';
-import { connectNodes } from '../streams/open-stream.ts';
+} from '../base/agent-requests/index.ts';
+import { connectNodes } from '../base/streams/open-stream.ts';
 import type { SizedAction, SizedRequests } from './node-requests.ts';
 
 export interface VolumeTransfer {

@@ -15,7 +15,7 @@ import {
 } from '#proto';
 import { diskOf, hasSnapshots, heldCopy, isMissing, isServed, standbyCopy } from '#proto';
 import type { HeldCopy, Node, Volume, VolumeDisk, VolumeMove, VolumeSpec } from '#proto';
-import { isLeaving } from '../tasks/volume-location.ts';
+import { isLeaving } from '../base/tasks/volume-location.ts';
 
 /** How long the source's copy stays after a move, unless its disk is short. */
 const sourceKeptMs: Ms = 24 * 3_600_000;

@@ -3,9 +3,9 @@ import { hasCode, messageOf, sleep } from '#lib';
 import type { Ms } from '#lib';
 import { clusterMountsOf } from '#proto';
 import type { Service } from '#proto';
-import type { LeaderLoop, LoopDependencies } from '../loops/leader-loops.ts';
-import { isRelevantNodeChange } from '../loops/node-table.ts';
-import { ReconcileLoop } from '../loops/reconcile-loop.ts';
+import type { LeaderLoop, LoopDependencies } from '../base/loops/leader-loops.ts';
+import { isRelevantNodeChange } from '../base/loops/node-table.ts';
+import { ReconcileLoop } from '../base/loops/reconcile-loop.ts';
 import type { ReadTransaction, StoreEvent, Subscription } from '../store/types.ts';
 
 export interface VolumeJob {

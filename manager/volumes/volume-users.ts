@@ -6,8 +6,8 @@ import { acceptsTask } from '#scheduler';
 import type { ReadTransaction } from '../store/types.ts';
 import { clientsOf } from './served-volumes.ts';
 import type { ImageToPull } from './transfers.ts';
-import { isOnNode, isWaitingForNode, stateOf } from '../tasks/task-state.ts';
-import { isLost } from '../tasks/volume-location.ts';
+import { isOnNode, isWaitingForNode, stateOf } from '../base/tasks/task-state.ts';
+import { isLost } from '../base/tasks/volume-location.ts';
 
 /**
  * The tasks on the volume's node that have not stopped, also those from before it was converted from a local volume.

@@ -1,4 +1,4 @@
-/** Validates a network spec on its own; conflicts with other networks: manager/networks/write-network.ts. */
+/** Validates a network spec on its own; conflicts with other networks: manager/workloads/networks/write-network.ts. */
 import {
   cidrAt,
   cidrEnd,

@@ -4,7 +4,7 @@
  */
 import type { Clock, Ms } from '#lib';
 import type { HttpAnswer } from '#lib/http-request-io';
-import type { SendHttp } from '#manager/hooks/hook';
+import type { SendHttp } from '#manager/base/hooks/hook';
 
 const json = (status: number, body: object, headers = {}): HttpAnswer => ({
   status,

@@ -2,12 +2,12 @@
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { AlertChannelSpec, AlertState, AlertStateNames, ClusterSpec, ControlService } from '#proto';
 import type { Alert, Caller, ListAlertsResponse, ProxyReport, WorkCheckProxy } from '#proto';
-import type { Message } from '#manager/alerts/channels/outbox';
-import type { SendFailure } from '#manager/alerts/channels/sender';
-import { Alerts } from '#manager/alerts/index';
-import type { Managers } from '#manager/alerts/rules/managers';
+import type { Message } from '#manager/monitoring/alerts/channels/outbox';
+import type { SendFailure } from '#manager/monitoring/alerts/channels/sender';
+import { Alerts } from '#manager/monitoring/alerts/index';
+import type { Managers } from '#manager/monitoring/alerts/rules/managers';
 import type { ControlHandlers } from '#manager/api/options';
-import type { LeaderLoop } from '#manager/loops/leader-loops';
+import type { LeaderLoop } from '#manager/base/loops/leader-loops';
 import type { MemberStatus } from '#manager/replication/replication-status';
 import { storeVersion } from '#manager/store/stored-versions';
 import { aCall, makeTestControl } from './control.ts';

@@ -10,7 +10,7 @@ import { changedSpec, specFromFlags } from '#cli/service/flag-spec';
 import { Autoscaler, explainAutoscaling } from '#manager/autoscaler/index';
 import type { Calculations } from '#manager/autoscaler/index';
 import { Demand } from '#manager/ingress/demand';
-import type { TaskUsage } from '#manager/usage/index';
+import type { TaskUsage } from '#manager/monitoring/usage/index';
 import type { Flags } from '#spec/service/settings/settings';
 import { StackWorld } from './stack-world.ts';
 

@@ -2,7 +2,7 @@
 import { newId, seededRandom } from '#lib';
 import { CredentialKind, Grant, User, formatToken } from '#proto';
 import type { Caller, Role } from '#proto';
-import { issueCredential } from '#manager/auth/credentials';
+import { issueCredential } from '#manager/access/auth/credentials';
 import type { Store } from '#manager/store/types';
 
 export interface TestCaller {

@@ -17,7 +17,7 @@ import { CertificateLoop } from '#manager/ingress/certificates/certificate-loop'
 import type { CertificatePort } from '#manager/ingress/certificates/port';
 import { acmeThumbprint, servedCertificate } from '#manager/ingress/certificates/served';
 import { certificateStatus } from '#manager/ingress/certificates/status';
-import { clusterOf } from '#manager/objects/refs';
+import { clusterOf } from '#manager/base/objects/refs';
 import type { WriteTransaction } from '#manager/store/types';
 import { aCluster, aNode } from './objects.ts';
 import { makeTestStore } from './test-store.ts';

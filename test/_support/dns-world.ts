@@ -7,7 +7,7 @@ import { CloudflareZone } from '#manager/ingress/dns/cloudflare';
 import { DnsLoop } from '#manager/ingress/dns/dns-loop';
 import type { OpenZone } from '#manager/ingress/dns/provider';
 import { dnsEntryOf } from '#manager/ingress/dns/zones';
-import { tokenIn } from '#manager/hooks/hook';
+import { tokenIn } from '#manager/base/hooks/hook';
 import { storeVersion } from '#manager/store/stored-versions';
 import type { WriteTransaction } from '#manager/store/types';
 import { addRoutes } from './certificate-world.ts';

@@ -1,8 +1,8 @@
 /** A node that answers work requests: connected to a router without a dispatcher. */
 import { LogChunk, ManagerMessage, NodeRole, WorkDone, WorkUp } from '#proto';
 import type { WorkDown, WorkRequest } from '#proto';
-import { Channel } from '#manager/agent-requests/channel';
-import type { AgentRequestRouter } from '#manager/agent-requests/router';
+import { Channel } from '#manager/base/agent-requests/channel';
+import type { AgentRequestRouter } from '#manager/base/agent-requests/router';
 import { aCall } from './control.ts';
 
 /** The agent's end of one Work stream. */

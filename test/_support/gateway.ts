@@ -8,9 +8,9 @@ import { Gateway } from '#gateway';
 import type { DockerOptions, GatewayOptions } from '#gateway';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
-import { methods } from '#manager/api/methods';
-import { makeRootCa } from '#manager/ca/root-io';
-import { makeServerCertificate } from '#manager/ca/server-certificate-io';
+import { methods } from '#manager/access/methods';
+import { makeRootCa } from '#manager/trust/ca/root-io';
+import { makeServerCertificate } from '#manager/trust/ca/server-certificate-io';
 
 export interface HttpAnswer {
   /** For a stream: 200, the status of a refused handshake, or the status in its close code. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { helpText } from '#daemon/options/options';
-import { permissions, roles as ranks } from '#manager/api/roles/permissions';
+import { permissions, roles as ranks } from '#manager/access/roles/permissions';
 import { tsctlHelp } from '#packaging/help-texts';
 import { otherKinds, supportTables } from '#spec/kubernetes/kinds';
 import { yes } from '#spec/kubernetes/support';

@@ -1,7 +1,7 @@
 /** Jobs in an `OrchestrationWorld`: services as the control API stores them, and what their tasks did. */
 import { JobConfig, JobRunState, JobSchedule, ReplicatedJobMode, TaskState } from '#proto';
 import type { JobRun, JobStatus, Service, ServiceSpec, Task } from '#proto';
-import { withJobStatus } from '#manager/orchestrator/job-runs';
+import { withJobStatus } from '#manager/leader/orchestrator/job-runs';
 import { OrchestrationWorld, aServiceOf } from './orchestration.ts';
 import type { ServiceShape } from './orchestration.ts';
 

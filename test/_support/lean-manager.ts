@@ -1,14 +1,14 @@
 /** A manager without Raft: one member, in memory. For tests of the code around a manager. */
 import { newId } from '#lib';
 import { certificateHandlers, ClusterStore, LocalReplicator, makeJoinToken } from '#manager';
-import { certificateSigner } from '#manager/ca/certificates-io';
-import { authenticationHandlers } from '#manager/auth/handlers';
-import { providerAccess } from '#manager/auth/oidc/login-handlers';
-import { AuditLog } from '#manager/audit/index';
+import { certificateSigner } from '#manager/trust/ca/certificates-io';
+import { authenticationHandlers } from '#manager/access/auth/handlers';
+import { providerAccess } from '#manager/access/auth/oidc/login-handlers';
+import { AuditLog } from '#manager/access/audit/index';
 import { auditServiceHandlers, controlHandlers } from '#manager/api/index';
-import { Dispatcher, dispatcherHandlers } from '#manager/dispatcher/index';
+import { Dispatcher, dispatcherHandlers } from '#manager/leader/dispatcher/index';
 import { ImageIndex } from '#scheduler';
-import { AgentRequestRouter } from '#manager/agent-requests/index';
+import { AgentRequestRouter } from '#manager/base/agent-requests/index';
 import { FindBlobResponse } from '#proto';
 import { packBackup } from '#proto/backup-io';
 import type { ManagerParameters, ManagerPart } from '#daemon/interfaces';

@@ -1,7 +1,7 @@
 /** Load curves for an autoscaled service, run with noise, lost samples and changes of leader, and what must hold for each. */
 import type { Ms } from '#lib';
 import { TaskState } from '#proto';
-import { isWanted } from '#manager/tasks/task-state';
+import { isWanted } from '#manager/base/tasks/task-state';
 import { AutoscaleWorld, minute } from './autoscale-world.ts';
 import { imageOf } from './stack-world.ts';
 

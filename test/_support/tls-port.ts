@@ -5,14 +5,18 @@ import { systemClock } from '#lib/clock-io';
 import { prometheusMetrics } from '#lib/metrics-io';
 import { systemRandom } from '#lib/random-io';
 import { Channels } from '#daemon/tls/manager-channels-io';
-import { methods } from '#manager/api/methods';
+import { methods } from '#manager/access/methods';
 import { forwardedCaller, forwarding } from '#daemon/manager/leader-forwarding-io';
 import { callerOf } from '#daemon/tls/caller-identity';
 import type { ConnectionLimits } from '#daemon/tls/node-connections';
 import type { TlsMaterial } from '#daemon/tls/peer-identity';
 import { TlsListener } from '#daemon/tls/tls-listener-io';
 import type { RootKeyPair } from '#manager';
-import { certificateSigner, makeKeyAndRequest, makeRootCa } from '#manager/ca/certificates-io';
+import {
+  certificateSigner,
+  makeKeyAndRequest,
+  makeRootCa,
+} from '#manager/trust/ca/certificates-io';
 import { CertificateAuthorityService, GetRootCertificateRequest, NodeRole } from '#proto';
 import { GetRootCertificateResponse, ListNodesRequest } from '#proto';
 import { ControlService, ListNodesResponse } from '#proto';

@@ -3,8 +3,8 @@
  * disk; the longest time in which nothing else runs is one decision.
  */
 import { newId, seededRandom } from '#lib';
-import { AllocatorState } from '#manager/allocator/allocator-state';
-import { writeDecision } from '#manager/allocator/write-decision';
+import { AllocatorState } from '#manager/leader/allocator/allocator-state';
+import { writeDecision } from '#manager/leader/allocator/write-decision';
 import type { ClusterStore } from '#manager/store/cluster-store';
 import { Network, NetworkAttachmentConfig, NetworkSpec, SubnetConfig } from '#proto';
 import { Task, TaskSpec, TaskState, TaskStatus } from '#proto';

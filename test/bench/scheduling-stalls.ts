@@ -6,7 +6,7 @@ import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { TaskState } from '#proto';
 import type { Task } from '#proto';
-import { SchedulingLoop } from '#manager/scheduling/index';
+import { SchedulingLoop } from '#manager/leader/scheduling/index';
 import { spreadOver, taskSelector } from '#test/_support/affinity';
 import { nodeOf, taskOf, tasksOf } from '#test/_support/placement';
 import { makeTestStore } from '#test/_support/test-store';

@@ -9,7 +9,7 @@ import type { ClusterStore } from '#manager';
 import { controlHandlers } from '#manager/api/control';
 import { storeMetrics } from '#manager/store/store-metrics';
 import { tableNames } from '#manager/store/tables';
-import { AgentRequestRouter } from '#manager/agent-requests/index';
+import { AgentRequestRouter } from '#manager/base/agent-requests/index';
 import { ListNodesRequest, ListServicesRequest, ListTasksRequest, TaskState } from '#proto';
 import { WatchRequest } from '#proto';
 import type { CallContext } from '#proto';

@@ -7,7 +7,7 @@ import { Cluster, ClusterSpec, ControlService, GetClusterResponse, InfoResponse 
 import { GetClusterStatusResponse, JoinResponse, ListNodesResponse, LocalService } from '#proto';
 import { LocalState, Node, NodeDescription, NodeRole, NodeState, NodeStatus, RootCa } from '#proto';
 import { RootRotation, RotateRootCertificateResponse } from '#proto';
-import { makeRootCa } from '#manager/ca/certificates-io';
+import { makeRootCa } from '#manager/trust/ca/certificates-io';
 import { FakeDaemon, startMs, tsctl } from '#test/_support/fake-cli';
 
 const pem = (name: string): Uint8Array => new TextEncoder().encode(`certificate ${name}\n`);

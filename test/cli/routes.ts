@@ -9,7 +9,7 @@ import { failureProblem, routeProblem } from '#agent/ingress/problems';
 import { diagnoseRoutes } from '#client/routes/diagnose-routes';
 import { findRoutes } from '#client/routes/find-routes';
 import { systemClock } from '#lib/clock-io';
-import { clusterOf } from '#manager/objects/refs';
+import { clusterOf } from '#manager/base/objects/refs';
 import {
   AutoscaleSpec,
   AutoscaleStatus,

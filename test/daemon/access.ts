@@ -10,7 +10,7 @@ import { requireManager } from '#client/pinned-root-io';
 import { tokenChannel } from '#client/token-channel-io';
 import { anonymousClient } from '#daemon/tls/manager-channels-io';
 import type { TlsMaterial } from '#daemon/tls/peer-identity';
-import { certificateDigest } from '#manager/ca/certificates-io';
+import { certificateDigest } from '#manager/trust/ca/certificates-io';
 import { CertificateAuthorityService, ControlService, NodeRole, Role } from '#proto';
 import { SecretSpec, formatToken, frameOf, parseToken } from '#proto';
 import type { Method } from '#proto';

@@ -9,7 +9,7 @@ import { lockDirectory } from '#daemon/api/local-server-io';
 import { DiskNodeFiles } from '#daemon/node-files/node-files-io';
 import type { NodeRecord } from '#daemon/node-files/node-record';
 import { decodeInitialObjects, encodeInitialObjects } from '#daemon/node-files/initial-objects';
-import { makeRootCa, readNodeCertificate } from '#manager/ca/certificates-io';
+import { makeRootCa, readNodeCertificate } from '#manager/trust/ca/certificates-io';
 import { Cluster, InfoRequest, InitRequest, JoinRequest, LeaveRequest, LocalService } from '#proto';
 import { Availability } from '#proto';
 import { HostProblem, HostProblemImpact, LocalState, Node, NodeRole } from '#proto';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { readNodeCertificate } from '#manager/ca/certificates-io';
+import { readNodeCertificate } from '#manager/trust/ca/certificates-io';
 import { nodeManager } from '#manager/manager-io';
 import { InitRequest, JoinRequest, LocalService, LocalState, NodeRole } from '#proto';
 import { NodeState } from '#proto';

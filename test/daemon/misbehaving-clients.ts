@@ -26,7 +26,7 @@ import {
   certificateSigner,
   makeKeyAndRequest,
   makeRootCa,
-} from '#manager/ca/certificates-io';
+} from '#manager/trust/ca/certificates-io';
 import { Availability, CertificateAuthorityService, GetRootCertificateResponse } from '#proto';
 import { InitRequest, IssueCertificateRequest, JoinRequest, LocalService } from '#proto';
 import { NodeRole } from '#proto';

@@ -13,7 +13,7 @@ import { fromJson } from '#gateway/api/from-json';
 import { openApiDocument } from '#gateway/api/openapi';
 import { ClusterError, deferred } from '#lib';
 import type { Clock, ErrorCode } from '#lib';
-import { methods } from '#manager/api/methods';
+import { methods } from '#manager/access/methods';
 import { ControlService, ExecOutput, LogChunk, toJson } from '#proto';
 import type { CallContext, ExecInput, FieldInfo, MessageCodec, Method } from '#proto';
 import { startTestGateway } from '../_support/gateway.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { connectTo } from '#client/client-io';
 import { requireCertificates, requireKeyPair } from '#lib/pem-files-io';
-import { makeRootCa } from '#manager/ca/certificates-io';
+import { makeRootCa } from '#manager/trust/ca/certificates-io';
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 

@@ -30,7 +30,7 @@ const clients: Readonly<Record<string, readonly [() => Server, (at: string) => s
       const options = { key, cert, secure: true, authOptional: true, disableReverseLookup: true };
       return new SMTPServer(options).on('error', () => undefined).server;
     },
-    (at) => `const { sendMail } = await import('#manager/alerts/channels/mail-io');
+    (at) => `const { sendMail } = await import('#manager/monitoring/alerts/channels/mail-io');
       const spec = { address: 'smtps://${at}', caPem: '', sender: 'a@a.example', recipients: ['b@a.example'] };
       await sendMail(spec, { id: 'm', cluster: { id: 'c', name: 'c' }, alerts: [], atMs: 0 }, ${signal});`,
   ],

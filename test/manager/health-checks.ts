@@ -16,9 +16,9 @@ import {
   UpdateState,
 } from '#proto';
 import type { Task } from '#proto';
-import { mergeReport } from '#manager/dispatcher/task-report';
-import { describeState } from '#manager/insight/explain/describe-state';
-import type { ClusterSnapshot } from '#manager/objects/cluster-snapshot';
+import { mergeReport } from '#manager/leader/dispatcher/task-report';
+import { describeState } from '#manager/monitoring/insight/explain/describe-state';
+import type { ClusterSnapshot } from '#manager/base/objects/cluster-snapshot';
 import { aCall, makeTestControl, refusal, withContainer } from '#test/_support/control';
 import { makeTestDispatcher } from '#test/_support/dispatcher';
 import { aNetwork, onNetworks } from '#test/_support/network-objects';

@@ -2,8 +2,8 @@
 import { ava } from './mutant.ts';
 import type { Mutant } from './mutant.ts';
 
-const properties = ava('test/manager/allocator/properties.ts');
-const walk = ava('test/manager/allocator/walk.ts');
+const properties = ava('test/manager/leader/allocator/properties.ts');
+const walk = ava('test/manager/leader/allocator/walk.ts');
 
 export const allocatorMutants: readonly Mutant[] = [
   {
@@ -11,12 +11,12 @@ export const allocatorMutants: readonly Mutant[] = [
     breaks: 'no address is assigned twice, even if decisions are lost before they are written',
     edits: [
       {
-        file: 'manager/allocator/address-pool.ts',
+        file: 'manager/leader/allocator/address-pool.ts',
         find: 'return this.#owners.has(offset) || this.#reserved.has(offset);',
         replace: 'return this.#owners.has(-offset) || this.#reserved.has(offset);',
       },
       {
-        file: 'manager/allocator/write-decision.ts',
+        file: 'manager/leader/allocator/write-decision.ts',
         find: "if (address === '') return true;",
         replace: "if (address !== 'never') return true;",
       },
@@ -28,7 +28,7 @@ export const allocatorMutants: readonly Mutant[] = [
     breaks: 'a task that waits for an address gets a released one',
     edits: [
       {
-        file: 'manager/allocator/network-table.ts',
+        file: 'manager/leader/allocator/network-table.ts',
         find: 'if (record === undefined || (record.waiters.isEmpty && record.pendingNodes.size === 0)) return;',
         replace: 'if (record === undefined || record.pendingNodes.size === 0) return;',
       },
@@ -40,12 +40,12 @@ export const allocatorMutants: readonly Mutant[] = [
     breaks: 'a task keeps its address until the agent has reported its end',
     edits: [
       {
-        file: 'manager/allocator/task-table.ts',
+        file: 'manager/leader/allocator/task-table.ts',
         find: 'if (isStopped(task)) {',
         replace: 'if (isStopped(task) || !isWanted(task)) {',
       },
       {
-        file: 'manager/allocator/write-decision.ts',
+        file: 'manager/leader/allocator/write-decision.ts',
         find: "if (address === '') return true;",
         replace: "if (address !== 'never') return true;",
       },
@@ -57,7 +57,7 @@ export const allocatorMutants: readonly Mutant[] = [
     breaks: 'the replacement of a task on a lost node gets its address',
     edits: [
       {
-        file: 'manager/allocator/abandoned-tasks.ts',
+        file: 'manager/leader/allocator/abandoned-tasks.ts',
         find: 'if (this.#down.has(nodeId)) this.#found.add(id);',
         replace: 'if (this.#down.has(id)) this.#found.add(id);',
       },
@@ -69,19 +69,19 @@ export const allocatorMutants: readonly Mutant[] = [
     breaks: 'a task on a reachable node keeps its address until it has stopped',
     edits: [
       {
-        file: 'manager/allocator/abandoned-tasks.ts',
+        file: 'manager/leader/allocator/abandoned-tasks.ts',
         find: 'isLeaving(task) && node?.status?.state === NodeState.DOWN',
         replace: 'isLeaving(task) && node !== undefined',
       },
     ],
-    suite: ava('test/manager/allocator/abandoned-tasks.ts'),
+    suite: ava('test/manager/leader/allocator/abandoned-tasks.ts'),
   },
   {
     name: 'virtual-ip-takes-address-reserved-for-node',
     breaks: 'an address is left for the node of every assigned task',
     edits: [
       {
-        file: 'manager/allocator/network-address-pool.ts',
+        file: 'manager/leader/allocator/network-address-pool.ts',
         find: 'if (!this.#held.has(owner) && this.#v4.freeCount <= kept) return this.#exhausted(kept);',
         replace: '',
       },
@@ -93,7 +93,7 @@ export const allocatorMutants: readonly Mutant[] = [
     breaks: 'no request waits while addresses are free',
     edits: [
       {
-        file: 'manager/allocator/task-table.ts',
+        file: 'manager/leader/allocator/task-table.ts',
         find: "if (pool?.setPlaced(task.id, task.nodeId !== '') === true)\n        this.#networks.noteFreed(networkId);",
         replace: "pool?.setPlaced(task.id, task.nodeId !== '');",
       },

@@ -2,7 +2,7 @@
 import { ava } from './mutant.ts';
 import type { Mutant } from './mutant.ts';
 
-const turns = ava('test/manager/dispatcher/turns.ts');
+const turns = ava('test/manager/leader/dispatcher/turns.ts');
 
 export const dispatcherMutants: readonly Mutant[] = [
   {
@@ -10,7 +10,7 @@ export const dispatcherMutants: readonly Mutant[] = [
     breaks: 'assignments are sent to a limited number of agents per turn of the event loop',
     edits: [
       {
-        file: 'manager/dispatcher/dispatcher.ts',
+        file: 'manager/leader/dispatcher/dispatcher.ts',
         find: 'new KeyedWorkQueue(options.clock, notifiedPerTurn, (session)',
         replace: 'new KeyedWorkQueue(options.clock, notifiedPerTurn * 100, (session)',
       },
@@ -22,7 +22,7 @@ export const dispatcherMutants: readonly Mutant[] = [
     breaks: 'reports of a limited number of agents are acknowledged per turn',
     edits: [
       {
-        file: 'manager/dispatcher/status-collector.ts',
+        file: 'manager/leader/dispatcher/status-collector.ts',
         find: 'new KeyedWorkQueue(clock, notifiedPerTurn, (source, sequence)',
         replace: 'new KeyedWorkQueue(clock, notifiedPerTurn * 100, (source, sequence)',
       },
@@ -64,11 +64,11 @@ export const dispatcherMutants: readonly Mutant[] = [
     breaks: 'reading from an agent pauses while its messages are pending',
     edits: [
       {
-        file: 'manager/dispatcher/session-link-io.ts',
+        file: 'manager/leader/dispatcher/session-link-io.ts',
         find: 'if (reader.bytes < unreadBytesMax) return;',
         replace: 'if (reader.bytes < 1000 * unreadBytesMax) return;',
       },
     ],
-    suite: ava('test/manager/dispatcher/session-link.ts'),
+    suite: ava('test/manager/leader/dispatcher/session-link.ts'),
   },
 ];

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 const keys = ava('test/agent/network/wireguard/keys.ts');
 const tunnels = ava('test/agent/network/wireguard/wireguard.ts');
 const overlay = ava('test/agent/network/overlay/encrypted.ts');
-const networks = ava('test/manager/dispatcher/networks.ts');
+const networks = ava('test/manager/leader/dispatcher/networks.ts');
 
 export const encryptionMutants: readonly Mutant[] = [
   {
@@ -99,7 +99,7 @@ export const encryptionMutants: readonly Mutant[] = [
     breaks: 'nodes of an encrypted network get the new keys of the others',
     edits: [
       {
-        file: 'manager/dispatcher/network-index.ts',
+        file: 'manager/leader/dispatcher/network-index.ts',
         find: '    !hasSameKeys(node, old)\n',
         replace: '    false\n',
       },

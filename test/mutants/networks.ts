@@ -2,13 +2,13 @@
 import { ava } from './mutant.ts';
 import type { Mutant } from './mutant.ts';
 
-const content = ava('test/manager/dispatcher/networks.ts');
-const holds = ava('test/manager/dispatcher/deferred-stops.ts');
+const content = ava('test/manager/leader/dispatcher/networks.ts');
+const holds = ava('test/manager/leader/dispatcher/deferred-stops.ts');
 const answers = ava('test/agent/network/dns/answers.ts');
 const overlay = ava('test/agent/network/overlay/overlay.ts');
 const portChecks = ava('test/agent/task/port-checks.ts');
 const probes = ava('test/agent/network/doctor/reachability.ts');
-const diagnosis = ava('test/manager/insight/diagnose.ts');
+const diagnosis = ava('test/manager/monitoring/insight/diagnose.ts');
 const follower = ava('test/agent/network/view/network-follower.ts');
 
 export const networkMutants: readonly Mutant[] = [
@@ -65,7 +65,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'the node with most failing pairs is reported as the cause',
     edits: [
       {
-        file: 'manager/insight/diagnose/fault-groups.ts',
+        file: 'manager/monitoring/insight/diagnose/fault-groups.ts',
         find: 'one[1] > best[1] ||',
         replace: 'one[1] < best[1] ||',
       },
@@ -77,7 +77,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'IPv6 addresses of a node without IPv6 are not published',
     edits: [
       {
-        file: 'manager/dispatcher/network-content.ts',
+        file: 'manager/leader/dispatcher/network-content.ts',
         find: "hasIpv6(node) ? own.addressV6 : ''",
         replace: "node !== undefined ? own.addressV6 : ''",
       },
@@ -137,7 +137,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'a task is removed from names and rules on every host before it is stopped',
     edits: [
       {
-        file: 'manager/dispatcher/network-feed.ts',
+        file: 'manager/leader/dispatcher/network-feed.ts',
         find: 'return this.#stops.has(taskId) ||',
         replace: 'return',
       },
@@ -149,7 +149,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'a stop does not wait for an abandoned agent',
     edits: [
       {
-        file: 'manager/dispatcher/network-feed.ts',
+        file: 'manager/leader/dispatcher/network-feed.ts',
         find: 'this.#stops.giveUp(nodeId);',
         replace: 'void 0;',
       },
@@ -162,7 +162,7 @@ export const networkMutants: readonly Mutant[] = [
       'no host routes traffic to a task that is being stopped, even if its agent is disconnected for a moment',
     edits: [
       {
-        file: 'manager/dispatcher/network-feed.ts',
+        file: 'manager/leader/dispatcher/network-feed.ts',
         find: 'this.#away.add(nodeId);',
         replace: 'this.#stops.giveUp(nodeId);',
       },
@@ -174,7 +174,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'a stop waits for a reconnected agent until it has applied the missed changes',
     edits: [
       {
-        file: 'manager/dispatcher/network-feed.ts',
+        file: 'manager/leader/dispatcher/network-feed.ts',
         find: 'this.#stops.reconnected(nodeId, follower.sequence);',
         replace: 'this.#stops.giveUp(nodeId);',
       },
@@ -186,7 +186,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'a node receives only its own networks',
     edits: [
       {
-        file: 'manager/dispatcher/network-feed.ts',
+        file: 'manager/leader/dispatcher/network-feed.ts',
         find: 'if (!hasJoined && follower.known.has(id)) {',
         replace: 'if (!hasJoined && follower.known.has(`${id}/`)) {',
       },
@@ -198,7 +198,7 @@ export const networkMutants: readonly Mutant[] = [
     breaks: 'no traffic is routed to a task whose node is down',
     edits: [
       {
-        file: 'manager/dispatcher/network-content.ts',
+        file: 'manager/leader/dispatcher/network-content.ts',
         find: 'node.status?.state !== NodeState.DOWN',
         replace: 'node.status?.state !== NodeState.DISCONNECTED',
       },

@@ -8,7 +8,7 @@ export const orchestratorMutants: readonly Mutant[] = [
     breaks: 'rejected tasks are replaced with increasing delays',
     edits: [
       {
-        file: 'manager/orchestrator/plan-slot.ts',
+        file: 'manager/leader/orchestrator/plan-slot.ts',
         find: 'return last.specVersion === service.specVersion ? delayedUntilMs(last, nowMs) : 0;',
         replace: 'return last.specVersion < 0 ? service.specVersion : 0;',
       },
@@ -20,24 +20,24 @@ export const orchestratorMutants: readonly Mutant[] = [
     breaks: 'a slot with --at-most-one gets its next task when the lease of the last one has ended',
     edits: [
       {
-        file: 'manager/orchestrator/plan-slot.ts',
+        file: 'manager/leader/orchestrator/plan-slot.ts',
         find: 'if (spec?.isAtMostOne !== true) return 0;',
         replace: 'if (spec?.isAtMostOne !== true || context.nowMs > 0) return 0;',
       },
     ],
-    suite: ava('test/manager/orchestrator/slots.ts'),
+    suite: ava('test/manager/leader/orchestrator/slots.ts'),
   },
   {
     name: 'drain-ignores-budgets',
     breaks: 'a drain respects the disruption budget of a service',
     edits: [
       {
-        file: 'manager/orchestrator/plan-slot.ts',
+        file: 'manager/leader/orchestrator/plan-slot.ts',
         find: 'if (context.budgets.allows(task))',
         replace: 'if (context.nowMs > 0)',
       },
     ],
-    suite: ava('test/manager/orchestrator/drain.ts'),
+    suite: ava('test/manager/leader/orchestrator/drain.ts'),
   },
   {
     name: 'stopping-global-task-not-counted',
@@ -45,35 +45,35 @@ export const orchestratorMutants: readonly Mutant[] = [
       'a global service leaves nodes that are drained together only within its disruption budget',
     edits: [
       {
-        file: 'manager/tasks/disruption-budgets.ts',
+        file: 'manager/base/tasks/disruption-budgets.ts',
         find: 'if (isOnNode(task) && !isLost(nodeOf(task.nodeId))) wanted.add(key);',
         replace: 'if (isOnNode(task) && isWanted(task)) wanted.add(key);',
       },
     ],
-    suite: ava('test/manager/orchestrator/drain.ts'),
+    suite: ava('test/manager/leader/orchestrator/drain.ts'),
   },
   {
     name: 'toleration-of-lost-nodes-ignored',
     breaks: 'a task stays on a lost node as long as it tolerates the taint',
     edits: [
       {
-        file: 'manager/orchestrator/plan-slot.ts',
+        file: 'manager/leader/orchestrator/plan-slot.ts',
         find: 'const atMs = Math.max(context.replaceAtMs(node), staysUntilMs, isOverAtMs);',
         replace: 'const atMs = Math.min(context.replaceAtMs(node), staysUntilMs);',
       },
     ],
-    suite: ava('test/manager/orchestrator/lost-nodes.ts'),
+    suite: ava('test/manager/leader/orchestrator/lost-nodes.ts'),
   },
   {
     name: 'time-limit-of-a-plan-ignored',
     breaks: 'no plan blocks the event loop for longer than a slice, even during garbage collection',
     edits: [
       {
-        file: 'manager/orchestrator/open-slots.ts',
+        file: 'manager/leader/orchestrator/open-slots.ts',
         find: 'if (steps.length > 0 && steps.length % openedPerCheck === 0 && isLate()) break;',
         replace: 'if (steps.length > slotsMax && isLate()) break;',
       },
     ],
-    suite: ava('test/manager/orchestrator/room.ts'),
+    suite: ava('test/manager/leader/orchestrator/room.ts'),
   },
 ];

@@ -20,12 +20,12 @@ export const routeMutants: readonly Mutant[] = [
     breaks: 'a task is stopped only after all proxies have finished its requests',
     edits: [
       {
-        file: 'manager/dispatcher/request-drains.ts',
+        file: 'manager/leader/dispatcher/request-drains.ts',
         find: ' === true && waitingFor.size === 0',
         replace: ' === true',
       },
     ],
-    suite: ava('test/manager/dispatcher/routes.ts'),
+    suite: ava('test/manager/leader/dispatcher/routes.ts'),
   },
   {
     name: 'requests-before-links',

@@ -2,7 +2,7 @@
 import { ava } from './mutant.ts';
 import type { Mutant } from './mutant.ts';
 
-const preemption = ava('test/manager/scheduling/preemption.ts');
+const preemption = ava('test/manager/leader/scheduling/preemption.ts');
 
 export const schedulingMutants: readonly Mutant[] = [
   {
@@ -22,7 +22,7 @@ export const schedulingMutants: readonly Mutant[] = [
     breaks: 'disruption budgets are rechecked in the transaction',
     edits: [
       {
-        file: 'manager/scheduling/scheduling-writes.ts',
+        file: 'manager/leader/scheduling/scheduling-writes.ts',
         find: 'if (violations > violationCount) return;',
         replace: 'if (violations < 0) return;',
       },
@@ -34,7 +34,7 @@ export const schedulingMutants: readonly Mutant[] = [
     breaks: 'resources freed by preemption are available to more important tasks',
     edits: [
       {
-        file: 'manager/scheduling/nominations.ts',
+        file: 'manager/leader/scheduling/nominations.ts',
         find: 'if (priorityOf(nomination.task) >= priority) this.#hold(nomination);',
         replace: 'if (priorityOf(nomination.task) > -Infinity) this.#hold(nomination);',
       },
@@ -46,7 +46,7 @@ export const schedulingMutants: readonly Mutant[] = [
     breaks: 'a new leader preempts no tasks before all nodes have reported',
     edits: [
       {
-        file: 'manager/scheduling/scheduling-loop.ts',
+        file: 'manager/leader/scheduling/scheduling-loop.ts',
         find: 'mayPreempt: this.#state.areAllNodesKnown,',
         replace: 'mayPreempt: true,',
       },
@@ -58,24 +58,24 @@ export const schedulingMutants: readonly Mutant[] = [
     breaks: 'a group woken during its back-off is retried when the back-off ends',
     edits: [
       {
-        file: 'manager/scheduling/task-queue.ts',
+        file: 'manager/leader/scheduling/task-queue.ts',
         find: "this.#backoffs.set(group.key, state === 'backoff' ? atMs : Infinity);",
         replace: "this.#backoffs.set(group.key, state === 'trying' ? atMs : Infinity);",
       },
     ],
-    suite: ava('test/manager/scheduling/task-queue.ts'),
+    suite: ava('test/manager/leader/scheduling/task-queue.ts'),
   },
   {
     name: 'bound-tasks-limited-to-one-attempt',
     breaks: 'all tasks bound to nodes are tried, however many there are',
     edits: [
       {
-        file: 'manager/scheduling/scheduling-loop.ts',
+        file: 'manager/leader/scheduling/scheduling-loop.ts',
         find: 'while (isBound && refusedBy !== undefined && triedCount < all.length);',
         replace: 'while (isBound && refusedBy === undefined && triedCount < all.length);',
       },
     ],
-    suite: ava('test/manager/scheduling/large-groups.ts'),
+    suite: ava('test/manager/leader/scheduling/large-groups.ts'),
   },
   {
     name: 'unneeded-victims-not-restored',
@@ -94,19 +94,19 @@ export const schedulingMutants: readonly Mutant[] = [
     breaks: 'a single task is placed quickly despite other events',
     edits: [
       {
-        file: 'manager/scheduling/scheduling-loop.ts',
+        file: 'manager/leader/scheduling/scheduling-loop.ts',
         find: 'else if (this.#state.isDue) this.#debounce.nudge();',
         replace: 'else if (this.#state.isDue) this.#debounce.touch();',
       },
     ],
-    suite: ava('test/manager/scheduling/latency.ts'),
+    suite: ava('test/manager/leader/scheduling/latency.ts'),
   },
   {
     name: 'simulation-without-preemption',
     breaks: 'a simulation preempts tasks as the leader would',
     edits: [
       {
-        file: 'manager/insight/simulate/simulated-scheduler.ts',
+        file: 'manager/monitoring/insight/simulate/simulated-scheduler.ts',
         find: 'mayPreempt: true,',
         replace: 'mayPreempt: false,',
       },
@@ -118,7 +118,7 @@ export const schedulingMutants: readonly Mutant[] = [
     breaks: 'the scores shown by why are those of the scheduler',
     edits: [
       {
-        file: 'manager/objects/cluster-snapshot.ts',
+        file: 'manager/base/objects/cluster-snapshot.ts',
         find: 'this.view = new ClusterView(state.images);',
         replace: 'this.view = new ClusterView();',
       },
@@ -143,11 +143,11 @@ export const schedulingMutants: readonly Mutant[] = [
       'no decision blocks the event loop for longer than a slice, even during garbage collection',
     edits: [
       {
-        file: 'manager/scheduling/scheduling-loop.ts',
+        file: 'manager/leader/scheduling/scheduling-loop.ts',
         find: 'meter: new Meter(unitsPerSlice, () => this.#pacer.isLate()),',
         replace: 'meter: new Meter(unitsPerSlice),',
       },
     ],
-    suite: ava('test/manager/scheduling/slices.ts'),
+    suite: ava('test/manager/leader/scheduling/slices.ts'),
   },
 ];

@@ -3,7 +3,7 @@ import test from 'ava';
 import { Cluster, ContainerSpec, Meta, Service, ServiceSpec, Task, TaskSpec } from '#proto';
 import { Reader, Writer } from '#proto/codec';
 import { unknownFields, unknownNumbers } from '#proto/unknown-fields';
-import { redactCluster } from '#manager/objects/redact';
+import { redactCluster } from '#manager/base/objects/redact';
 import { patched, patchOf } from '#manager/store/patch';
 
 /** The message as a newer program would encode it, with a field for each number. */

@@ -1,6 +1,6 @@
 import { hash32 } from '#lib';
 import type { Commit, StoreEvent } from '#manager';
-import { mayFollow } from '#manager/tasks/task-transitions';
+import { mayFollow } from '#manager/base/tasks/task-transitions';
 import { Availability, NodeState, TaskState, TaskStateNames } from '#proto';
 import type { Network, Node, Secret, Service, Stack, StackRevision, Task } from '#proto';
 import { networkFaults } from '#test/_support/network-invariants';

@@ -9,7 +9,7 @@ import type { Manager, ManagerTransport } from '#manager';
 import type { MembershipClient } from '#manager/replication/join-group';
 import { toSnapshotHeader, toWire } from '#manager/replication/raft-wire';
 import type { MemberAddress } from '#manager/replication/raft-wire';
-import { Channel } from '#manager/agent-requests/channel';
+import { Channel } from '#manager/base/agent-requests/channel';
 import type { MemberId, RaftMessage, SnapshotMeta } from 'raft-ts';
 import type { ClusterNetwork, SimStream } from './cluster-network.ts';
 import type { VirtualClock } from '#test/_support/virtual-clock';

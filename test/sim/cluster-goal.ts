@@ -1,4 +1,4 @@
-import { areSameDigests } from '#manager/tasks/task-comparer';
+import { areSameDigests } from '#manager/base/tasks/task-comparer';
 import { Availability, NodeState, TaskState, UpdateState } from '#proto';
 import type { Service, Task, TaskSpec } from '#proto';
 import { stateOf } from './cluster-checker.ts';

@@ -2,7 +2,7 @@
 import type { Clock, Random } from '#lib';
 import type { NetworkConsumer, NetworkView, ViewChanges } from '#agent';
 import type { Store } from '#manager';
-import { NetworkIndex } from '#manager/dispatcher/network-index';
+import { NetworkIndex } from '#manager/leader/dispatcher/network-index';
 import { Network, NetworkAttachmentConfig, NetworkSpec } from '#proto';
 
 export const networkNames = ['front', 'back'] as const;

@@ -5,7 +5,7 @@
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import type { Ms, Random } from '#lib';
 import type { WriteTransaction } from '#manager/store/types';
-import { isLeaving } from '#manager/tasks/volume-location';
+import { isLeaving } from '#manager/base/tasks/volume-location';
 import { lastUsedCopies } from '#manager/volumes/find-data';
 import { MirrorLoop } from '#manager/volumes/mirror/mirror-loop';
 import { planVolume } from '#manager/volumes/plan-volume';

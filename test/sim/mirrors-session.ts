@@ -1,5 +1,5 @@
 /** The session of a node with the leader: two ordered channels, which can be slow or cut, each by itself. */
-import type { AgentExchange } from '#manager/agent-requests/router';
+import type { AgentExchange } from '#manager/base/agent-requests/router';
 import { ClusterError, Wakeup } from '#lib';
 import type { Clock, Ms } from '#lib';
 import type { MirrorReports, WorkMirrors } from '#proto';

@@ -3,7 +3,7 @@ import { ClusterError, sleep } from '#lib';
 import type { Ms, Random } from '#lib';
 import type { NodeStream, StreamHello, WorkDown, WorkUp } from '#proto';
 import type { WorkStream } from '#agent';
-import { Channel } from '#manager/agent-requests/channel';
+import { Channel } from '#manager/base/agent-requests/channel';
 import { callerContext } from './cluster-connections.ts';
 import type { SimEndpoint } from './cluster-connections.ts';
 import type { Side, SimStream } from './cluster-network.ts';

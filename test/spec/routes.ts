@@ -6,7 +6,7 @@ import type { ConvertedStack } from '#spec/compose/convert/stack-spec';
 import { withUsedObjects } from '#spec/compose/used-objects';
 import { parseRoute, routeText } from '#spec/service/syntax/route';
 import { validateRoute } from '#spec/validation/service/validate-routes';
-import { specWithoutValues } from '../../manager/api/roles/redaction.ts';
+import { specWithoutValues } from '#manager/access/roles/redaction';
 import { checkedServiceSpec } from '#spec/validation';
 import { readFiles } from '../_support/compose.ts';
 

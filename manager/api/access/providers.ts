@@ -8,12 +8,12 @@ import {
 } from '#proto';
 import type { ProviderSpec } from '#proto';
 import { quoted } from '#spec/validation';
-import { pinOf } from '../../auth/credentials.ts';
-import { ProviderClient } from '../../auth/oidc/provider-client-io.ts';
-import { checkedProvider, checkedRule } from '../../auth/oidc/requests.ts';
-import { checkedGrants } from '../../auth/requests.ts';
-import { requireSubject } from '../../auth/subject.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import { pinOf } from '../../access/auth/credentials.ts';
+import { ProviderClient } from '../../access/auth/oidc/provider-client-io.ts';
+import { checkedProvider, checkedRule } from '../../access/auth/oidc/requests.ts';
+import { checkedGrants } from '../../access/auth/requests.ts';
+import { requireSubject } from '../../access/auth/subject.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { managerAddresses } from '../cluster/manager-status.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';

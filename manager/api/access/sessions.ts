@@ -1,9 +1,9 @@
 import { ClusterError } from '#lib';
 import { CreateLoginLinkResponse, RemoveSessionsResponse, formatLoginCode } from '#proto';
 import type { Caller } from '#proto';
-import { holderOf, issueLink } from '../../auth/sessions.ts';
-import { requireSubject } from '../../auth/subject.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import { holderOf, issueLink } from '../../access/auth/sessions.ts';
+import { requireSubject } from '../../access/auth/subject.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { managerAddresses } from '../cluster/manager-status.ts';
 import { committed } from '../committed.ts';

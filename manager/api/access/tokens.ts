@@ -9,11 +9,11 @@ import {
   formatToken,
 } from '#proto';
 import type { Credential } from '#proto';
-import { issueCredential } from '../../auth/credentials.ts';
-import { checkedGrants, checkedLife, findAmong } from '../../auth/requests.ts';
-import { redactCredential, requireName } from '../../auth/requests.ts';
-import { requireSubject, withEffectiveGrants } from '../../auth/subject.ts';
-import type { Subject } from '../../auth/subject.ts';
+import { issueCredential } from '../../access/auth/credentials.ts';
+import { checkedGrants, checkedLife, findAmong } from '../../access/auth/requests.ts';
+import { redactCredential, requireName } from '../../access/auth/requests.ts';
+import { requireSubject, withEffectiveGrants } from '../../access/auth/subject.ts';
+import type { Subject } from '../../access/auth/subject.ts';
 import { managerAddresses } from '../cluster/manager-status.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';

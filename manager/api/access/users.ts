@@ -12,10 +12,14 @@ import {
   UserDetails,
   formatInvitation,
 } from '#proto';
-import { credentialsOf, issueCredential, requireRoomForUser } from '../../auth/credentials.ts';
-import { checkedGrants, checkedLife, findAmong } from '../../auth/requests.ts';
-import { redactCredential, requireName } from '../../auth/requests.ts';
-import { grantsOfUser, requireSubject, withEffectiveGrants } from '../../auth/subject.ts';
+import {
+  credentialsOf,
+  issueCredential,
+  requireRoomForUser,
+} from '../../access/auth/credentials.ts';
+import { checkedGrants, checkedLife, findAmong } from '../../access/auth/requests.ts';
+import { redactCredential, requireName } from '../../access/auth/requests.ts';
+import { grantsOfUser, requireSubject, withEffectiveGrants } from '../../access/auth/subject.ts';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { managerAddresses } from '../cluster/manager-status.ts';
 import { committed } from '../committed.ts';

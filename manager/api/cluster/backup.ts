@@ -1,6 +1,6 @@
 import { ClusterError } from '#lib';
 import { BackupChunk, BackupHeader } from '#proto';
-import { clusterOf } from '../../objects/refs.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 import { tableNames } from '../../store/tables.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';

@@ -9,13 +9,13 @@ import type { RotateJoinTokenRequest, UpdateClusterRequest } from '#proto';
 import { invalid, requireEnum } from '#spec/validation';
 import { checkedClusterSpec, rotateJoinToken, updateCluster } from '../../cluster/write-cluster.ts';
 import { withAcme } from '../../ingress/certificates/acme/settings.ts';
-import { rotatedLock, unlockKeyText } from '../../keys/cluster-lock.ts';
-import { newUnlockKey } from '../../keys/unlock-key.ts';
+import { rotatedLock, unlockKeyText } from '../../trust/keys/cluster-lock.ts';
+import { newUnlockKey } from '../../trust/keys/unlock-key.ts';
 import { committed } from '../committed.ts';
 import { managerAddresses } from './manager-status.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { redactCluster } from '../../objects/redact.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import { redactCluster } from '../../base/objects/redact.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 
 type ClusterHandlers = Pick<
   ControlHandlers,

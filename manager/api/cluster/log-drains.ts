@@ -7,7 +7,7 @@ import {
 } from '#proto';
 import type { LogDrain } from '#proto';
 import { drainFormatOf, drainTypeOf, removeDrain, storeDrain } from '../../cluster/log-drains.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 type LogDrainHandlers = Pick<

@@ -2,12 +2,12 @@ import { assert } from '#lib';
 import { RotateRootCertificateResponse } from '#proto';
 import type { RotateRootCertificateRequest } from '#proto';
 import { invalid } from '#spec/validation';
-import type { RootKeyPair } from '../../ca/signer.ts';
+import type { RootKeyPair } from '../../trust/ca/signer.ts';
 import { startRootRotation } from '../../cluster/write-cluster.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { redactCluster } from '../../objects/redact.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import { redactCluster } from '../../base/objects/redact.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 
 /** Starts a rotation of the root certificate; `RootRotator` on the leader completes it. */
 export function rootRotationHandlers(

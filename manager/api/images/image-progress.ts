@@ -2,8 +2,8 @@
 import { hasCode, messageOf } from '#lib';
 import { ImageProgress, isNodeAway } from '#proto';
 import type { Node } from '#proto';
-import { Channel, abortWith, printable } from '../../agent-requests/index.ts';
-import type { AgentRequestKind } from '../../agent-requests/index.ts';
+import { Channel, abortWith, printable } from '../../base/agent-requests/index.ts';
+import type { AgentRequestKind } from '../../base/agent-requests/index.ts';
 import type { Part } from '../nodes/node-uploads.ts';
 import type { ControlOptions } from '../options.ts';
 

@@ -15,15 +15,15 @@ import type { ListImagesRequest, Node, PullImageRequest, RemoveImageRequest } fr
 import { validateImage } from '#spec/validation';
 import { ReportedImages, pruneNodes } from '../../images/index.ts';
 import type { ReadTransaction } from '../../store/types.ts';
-import { untilConnected } from '../../agent-requests/index.ts';
-import type { AgentAnswer } from '../../agent-requests/index.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
+import type { AgentAnswer } from '../../base/agent-requests/index.ts';
 import { hostnameOf, merged, openParts } from './image-progress.ts';
 import type { OnImage } from './image-progress.ts';
 import { feed } from '../nodes/node-uploads.ts';
 import type { Part } from '../nodes/node-uploads.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pushImage } from './push-image.ts';
-import { findNode } from '../../objects/refs.ts';
+import { findNode } from '../../base/objects/refs.ts';
 
 type ImageHandlers = Pick<
   ControlHandlers,

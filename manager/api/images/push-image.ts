@@ -5,7 +5,7 @@ import type { Node } from '#proto';
 import { imageName } from '#scheduler';
 import { copyTargets, ReportedImages } from '../../images/index.ts';
 import type { ReadTransaction } from '../../store/types.ts';
-import { isOnNode, isWanted } from '../../tasks/task-state.ts';
+import { isOnNode, isWanted } from '../../base/tasks/task-state.ts';
 import { merged, openParts } from './image-progress.ts';
 import { feed } from '../nodes/node-uploads.ts';
 import type { ControlOptions } from '../options.ts';

@@ -12,9 +12,9 @@ import {
   nodeNotReady,
 } from '#proto';
 import type { Node } from '#proto';
-import { untilConnected } from '../../agent-requests/index.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
 import { checkedAuth, registryOf, removeLogin, storeLogin } from '../../images/registry-logins.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 type RegistryLoginHandlers = Pick<

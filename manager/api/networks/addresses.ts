@@ -4,13 +4,23 @@ import type { Ms } from '#lib';
 import { AddressProbe, AddressProvider, FloatingAddressSpec } from '#proto';
 import { ListAddressesResponse, RemoveAddressResponse } from '#proto';
 import type { FloatingAddress, Node } from '#proto';
-import { addressStatus, candidatesOf, checkedSpec, createAddress } from '../../addresses/index.ts';
-import { draftAddress, findAddress, ingressNodes, isUp } from '../../addresses/index.ts';
-import { machineLabel, membersMax, moveAddress, nextProviderStep } from '../../addresses/index.ts';
-import { requireNew, supportsAddresses } from '../../addresses/index.ts';
-import type { Probed } from '../../addresses/index.ts';
-import { firstAnswer } from '../../agent-requests/first-answer.ts';
-import { tokenIn } from '../../hooks/hook.ts';
+import {
+  addressStatus,
+  candidatesOf,
+  checkedSpec,
+  createAddress,
+} from '../../ingress/addresses/index.ts';
+import { draftAddress, findAddress, ingressNodes, isUp } from '../../ingress/addresses/index.ts';
+import {
+  machineLabel,
+  membersMax,
+  moveAddress,
+  nextProviderStep,
+} from '../../ingress/addresses/index.ts';
+import { requireNew, supportsAddresses } from '../../ingress/addresses/index.ts';
+import type { Probed } from '../../ingress/addresses/index.ts';
+import { firstAnswer } from '../../base/agent-requests/first-answer.ts';
+import { tokenIn } from '../../base/hooks/hook.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 type AddressHandlers = Pick<
@@ -50,7 +60,7 @@ async function requireFreeAtProvider(
   spec: FloatingAddressSpec,
   signal: AbortSignal,
 ): Promise<void> {
-  const { moverOf } = await import('../../addresses/providers.ts');
+  const { moverOf } = await import('../../ingress/addresses/providers.ts');
   const tx = store.readSnapshot();
   const machine = await moverOf({ spec, token: tokenIn(tx, spec.secret), clock, signal }).read();
   const label = `'tsctl node update --label-add ${machineLabel}=ID NODE'`;

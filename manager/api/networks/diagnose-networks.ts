@@ -7,14 +7,14 @@ import {
   diagnose,
   managerPorts,
   followUpTraces,
-} from '../../insight/diagnose/index.ts';
-import { udpExchange, withTracedRules } from '../../insight/diagnose/index.ts';
-import { addressProblems } from '../../addresses/index.ts';
-import { untilConnected } from '../../agent-requests/index.ts';
+} from '../../monitoring/insight/diagnose/index.ts';
+import { udpExchange, withTracedRules } from '../../monitoring/insight/diagnose/index.ts';
+import { addressProblems } from '../../ingress/addresses/index.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { requestReport, requestTraces, withTraces } from './node-reports.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findNetwork, findNode } from '../../objects/refs.ts';
+import { findNetwork, findNode } from '../../base/objects/refs.ts';
 
 const timeoutDefaultMs: Ms = 30_000;
 const timeoutMaxMs: Ms = 300_000;

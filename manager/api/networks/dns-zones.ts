@@ -3,7 +3,7 @@ import { AssertionError, ClusterError, messageOf, withDeadline } from '#lib';
 import { DnsRecordChange, DnsZoneChanged, DnsZoneDetails, DnsZoneSpec } from '#proto';
 import { DnsZoneStatus, ListDnsZonesResponse } from '#proto';
 import type { DnsZone } from '#proto';
-import { printable } from '../../agent-requests/printable.ts';
+import { printable } from '../../base/agent-requests/printable.ts';
 import { claimedNames, intentOf } from '../../ingress/dns/intent.ts';
 import type { Intent } from '../../ingress/dns/intent.ts';
 import type { NamePlan } from '../../ingress/dns/plan.ts';

@@ -14,11 +14,11 @@ import type {
 } from '#proto';
 import { checkedNetworkSpec } from '#spec/validation';
 import { committed } from '../committed.ts';
-import { createNetwork, removeNetwork } from '../../networks/write-network.ts';
-import { endpointsOf, serviceIdsOn } from '../../networks/network-users.ts';
+import { createNetwork, removeNetwork } from '../../workloads/networks/write-network.ts';
+import { endpointsOf, serviceIdsOn } from '../../workloads/networks/network-users.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pageOf } from '../pages.ts';
-import { findNetwork } from '../../objects/refs.ts';
+import { findNetwork } from '../../base/objects/refs.ts';
 
 type NetworkHandlers = Pick<
   ControlHandlers,

@@ -4,9 +4,9 @@ import type { Ms } from '#lib';
 import { NetworkCheck, NetworkReport, NodeState } from '#proto';
 import type { FirewallRule, NetworkProblem, Node, PacketPath } from '#proto';
 import type { WorkDiagnoseNetworks, WorkTracePackets } from '#proto';
-import type { NodeAnswer } from '../../insight/diagnose/index.ts';
-import { printable } from '../../agent-requests/index.ts';
-import { firstAnswer } from '../../agent-requests/first-answer.ts';
+import type { NodeAnswer } from '../../monitoring/insight/diagnose/index.ts';
+import { printable } from '../../base/agent-requests/index.ts';
+import { firstAnswer } from '../../base/agent-requests/first-answer.ts';
 import type { ControlOptions } from '../options.ts';
 
 /** Maximum problems accepted from one node. */

@@ -1,10 +1,10 @@
 /** Lists routes, and has ingress nodes try their own ports and those of tasks. Read-only. */
 import { ClusterError, mapBounded } from '#lib';
 import { PortState, ProbeRoutesResponse, RouteProbe, WorkCheckProxy } from '#proto';
-import { askProxy } from '../../agent-requests/ask-proxy.ts';
+import { askProxy } from '../../base/agent-requests/ask-proxy.ts';
 import { proxyPorts } from '../../ingress/routes.ts';
-import { ingressNodes, listRoutes, taskTargets } from '../../insight/route-status.ts';
-import type { ProbeTarget } from '../../insight/route-status.ts';
+import { ingressNodes, listRoutes, taskTargets } from '../../monitoring/insight/route-status.ts';
+import type { ProbeTarget } from '../../monitoring/insight/route-status.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 const servicesMax = 50;

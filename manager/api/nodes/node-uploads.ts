@@ -3,7 +3,7 @@ import { ClusterError, withDeadline } from '#lib';
 import type { Ms } from '#lib';
 import { WorkDown } from '#proto';
 import type { Node } from '#proto';
-import type { AgentExchange } from '../../agent-requests/index.ts';
+import type { AgentExchange } from '../../base/agent-requests/index.ts';
 import type { ControlOptions } from '../options.ts';
 
 const chunkBytesMax = 1 << 20;

@@ -11,12 +11,12 @@ import type {
   RemoveNodeRequest,
   UpdateNodeRequest,
 } from '#proto';
-import { removeNode, updateNode, validateNodeSpec } from '../../nodes/write-node.ts';
+import { removeNode, updateNode, validateNodeSpec } from '../../cluster/write-node.ts';
 import { committed } from '../committed.ts';
 import { withManagerStatus } from '../cluster/manager-status.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pageOf } from '../pages.ts';
-import { findNode } from '../../objects/refs.ts';
+import { findNode } from '../../base/objects/refs.ts';
 
 type NodeHandlers = Pick<ControlHandlers, 'listNodes' | 'getNode' | 'updateNode' | 'removeNode'>;
 

@@ -2,12 +2,12 @@
 import { ClusterError } from '#lib';
 import { NodeRole, UpgradeMethod, UpgradeNodeProgress } from '#proto';
 import type { Node, UpgradeNodeHeader, UpgradePackage } from '#proto';
-import { printable, untilConnected } from '../../agent-requests/index.ts';
-import type { AgentExchange } from '../../agent-requests/index.ts';
+import { printable, untilConnected } from '../../base/agent-requests/index.ts';
+import type { AgentExchange } from '../../base/agent-requests/index.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { feed } from './node-uploads.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findNode } from '../../objects/refs.ts';
+import { findNode } from '../../base/objects/refs.ts';
 
 const packageBytesMax = 512 << 20;
 const digestBytes = 32;

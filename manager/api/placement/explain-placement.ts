@@ -1,9 +1,9 @@
 import { ExplainPlacementResponse } from '#proto';
 import type { ExplainPlacementRequest } from '#proto';
-import { explainService, explainTask } from '../../insight/explain/index.ts';
-import { ClusterSnapshot } from '../../objects/cluster-snapshot.ts';
+import { explainService, explainTask } from '../../monitoring/insight/explain/index.ts';
+import { ClusterSnapshot } from '../../base/objects/cluster-snapshot.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findScope } from '../../objects/refs.ts';
+import { findScope } from '../../base/objects/refs.ts';
 import { explainAutoscaling } from '../../autoscaler/index.ts';
 
 /** Explains why tasks are pending, or why they run where they do. Read-only. */

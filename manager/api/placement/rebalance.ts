@@ -1,8 +1,8 @@
 import { PlannedMove, RebalanceResponse, RebalanceStatus } from '#proto';
 import type { RebalanceRequest } from '#proto';
-import { ClusterSnapshot } from '../../objects/cluster-snapshot.ts';
-import { clusterOf } from '../../objects/refs.ts';
-import { gainDescriptions, planMoves } from '../../rebalancing/index.ts';
+import { ClusterSnapshot } from '../../base/objects/cluster-snapshot.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
+import { gainDescriptions, planMoves } from '../../leader/rebalancing/index.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 /** Plans task moves, and requests them from the leader's rebalancer. */

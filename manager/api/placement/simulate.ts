@@ -4,14 +4,18 @@ import { Node, NodeDescription, NodeSpec, NodeState, NodeStatus, Service } from 
 import type { DescribedCluster, SimulateRequest } from '#proto';
 import type { ImageIndex } from '#scheduler';
 import { normaliseSpec, validateServiceSpec } from '#spec/validation';
-import type { SimulatedState } from '../../insight/simulate/index.ts';
-import { SimulatedCluster, simulate, simulationLimits } from '../../insight/simulate/index.ts';
-import { validateNodeSpec } from '../../nodes/write-node.ts';
-import { clusterOf } from '../../objects/refs.ts';
-import { withJobStatus } from '../../orchestrator/job-runs.ts';
+import type { SimulatedState } from '../../monitoring/insight/simulate/index.ts';
+import {
+  SimulatedCluster,
+  simulate,
+  simulationLimits,
+} from '../../monitoring/insight/simulate/index.ts';
+import { validateNodeSpec } from '../../cluster/write-node.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
+import { withJobStatus } from '../../leader/orchestrator/job-runs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
-import { isJob } from '../../tasks/job-config.ts';
-import { isGlobal, replicasOf } from '../../tasks/service-config.ts';
+import { isJob } from '../../base/tasks/job-config.ts';
+import { isGlobal, replicasOf } from '../../base/tasks/service-config.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 const servicesMax = 1_000;

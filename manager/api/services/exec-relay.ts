@@ -3,13 +3,13 @@ import { ClusterError, withDeadline } from '#lib';
 import type { Ms } from '#lib';
 import { encodedBy, ExecInput, ExecOutput, OpenExecRequest } from '#proto';
 import type { CallContext, ControlService, Handlers, NodeStream } from '#proto';
-import { printable } from '../../agent-requests/index.ts';
-import type { AuditLog } from '../../audit/index.ts';
+import { printable } from '../../base/agent-requests/index.ts';
+import type { AuditLog } from '../../access/audit/index.ts';
 import { auditedCall } from '../audit.ts';
 import { authorized } from '../authorize.ts';
 import type { AuthorizeOptions } from '../authorize.ts';
-import type { AnyHandler } from '../roles/scoped-calls.ts';
-import type { StreamHub } from '../../streams/stream-hub-io.ts';
+import type { AnyHandler } from '../../access/roles/scoped-calls.ts';
+import type { StreamHub } from '../../base/streams/stream-hub-io.ts';
 
 /** Time for the client to send its first message. */
 const startDeadlineMs: Ms = 10_000;

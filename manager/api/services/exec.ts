@@ -4,13 +4,13 @@ import { ExecStart, NodeState, OpenExecResponse, StreamHello } from '#proto';
 import { TaskState, TaskStateNames, isForCopying } from '#proto';
 import type { Node, Task } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
-import { openStream } from '../../streams/open-stream.ts';
-import { untilConnected } from '../../agent-requests/index.ts';
-import type { AgentRequestRouter } from '../../agent-requests/index.ts';
-import { ownSidecar } from '../../objects/find-guest.ts';
+import { openStream } from '../../base/streams/open-stream.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
+import type { AgentRequestRouter } from '../../base/agent-requests/index.ts';
+import { ownSidecar } from '../../base/objects/find-guest.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { isRunning as isServing, stateOf } from '../../tasks/task-state.ts';
-import { findScope, findTask, requireLongPrefix } from '../../objects/refs.ts';
+import { isRunning as isServing, stateOf } from '../../base/tasks/task-state.ts';
+import { findScope, findTask, requireLongPrefix } from '../../base/objects/refs.ts';
 
 const streamKind = 'exec';
 

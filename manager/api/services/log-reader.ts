@@ -6,8 +6,8 @@ import { ClusterError, hasCode, messageOf, withDeadline } from '#lib';
 import type { Timer } from '#lib';
 import { LogChunk, LogOrigin, LogPositions, TaskState, WorkLogs, hasLogFilter } from '#proto';
 import type { LogOptions, Task } from '#proto';
-import { Channel, printable, untilConnected } from '../../agent-requests/index.ts';
-import type { AgentAnswer, AgentExchange } from '../../agent-requests/index.ts';
+import { Channel, printable, untilConnected } from '../../base/agent-requests/index.ts';
+import type { AgentAnswer, AgentExchange } from '../../base/agent-requests/index.ts';
 import type { ControlOptions } from '../options.ts';
 import type { LogScope } from './log-scope.ts';
 

@@ -3,11 +3,11 @@ import { ClusterError, hasCode, shortId } from '#lib';
 import { Role } from '#proto';
 import type { Caller } from '#proto';
 import { quoted } from '#spec/validation';
-import { requireSubject } from '../../auth/subject.ts';
-import { findScope } from '../../objects/refs.ts';
+import { requireSubject } from '../../access/auth/subject.ts';
+import { findScope } from '../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlOptions } from '../options.ts';
-import { roleIn } from '../roles/permissions.ts';
+import { roleIn } from '../../access/roles/permissions.ts';
 
 /** All tasks of a service, or one task. */
 export interface LogScope {

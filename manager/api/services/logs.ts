@@ -1,7 +1,7 @@
 import { LogChunk, LogOptions, NodeState, compileLogFilter } from '#proto';
 import type { CallContext, Node, ServiceLogsRequest, Task } from '#proto';
-import { abortWith, untilConnected } from '../../agent-requests/index.ts';
-import type { Channel } from '../../agent-requests/index.ts';
+import { abortWith, untilConnected } from '../../base/agent-requests/index.ts';
+import type { Channel } from '../../base/agent-requests/index.ts';
 import { LogReader } from './log-reader.ts';
 import { findLogScope } from './log-scope.ts';
 import { withSavedOutputs } from './saved-output.ts';

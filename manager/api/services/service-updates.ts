@@ -10,17 +10,17 @@ import type { Service, TriggerServiceRequest } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { redactService, redactServiceSpec } from '../../objects/redact.ts';
-import { findService } from '../../objects/refs.ts';
-import { revisedOf, revisionOf, revisionsOf } from '../../objects/revisions.ts';
+import { redactService, redactServiceSpec } from '../../base/objects/redact.ts';
+import { findService } from '../../base/objects/refs.ts';
+import { revisedOf, revisionOf, revisionsOf } from '../../base/objects/revisions.ts';
 import {
   changeUpdateStatus,
   pausedStatus,
   resumedStatus,
   triggered,
-} from '../../services/update-status.ts';
+} from '../../workloads/services/update-status.ts';
 import { stackLabel } from '#scheduler';
-import { hiddenValuesOf } from '../../stacks/stack-revisions.ts';
+import { hiddenValuesOf } from '../../workloads/stacks/stack-revisions.ts';
 
 type UpdateHandlers = Pick<ControlHandlers, 'pauseUpdate' | 'resumeUpdate'>;
 

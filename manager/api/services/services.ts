@@ -27,27 +27,31 @@ import type { ResolvedImages } from '../../images/index.ts';
 import type { ReadTransaction, UpdateResult } from '../../store/types.ts';
 import { requireOwnCertificates } from '../../ingress/certificates/own-certificates-io.ts';
 import { committed } from '../committed.ts';
-import { generateName } from '../../services/normalise-spec.ts';
+import { generateName } from '../../workloads/services/normalise-spec.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pageOf } from '../pages.ts';
-import { redactService } from '../../objects/redact.ts';
-import { findService } from '../../objects/refs.ts';
-import { countSlice, countTasks } from '../../services/service-counts.ts';
-import { requireDependencies } from '../../services/service-dependencies.ts';
-import { requireNoServiceConflict } from '../../services/service-networks.ts';
-import { isolationWarnings, withLoginOf } from '../../services/service-like.ts';
-import { imageVolumeWarnings } from '../../services/data-warnings.ts';
-import { serviceWarnings } from '../../services/service-warnings.ts';
+import { redactService } from '../../base/objects/redact.ts';
+import { findService } from '../../base/objects/refs.ts';
+import { countSlice, countTasks } from '../../workloads/services/service-counts.ts';
+import { requireDependencies } from '../../workloads/services/service-dependencies.ts';
+import { requireNoServiceConflict } from '../../workloads/services/service-networks.ts';
+import { isolationWarnings, withLoginOf } from '../../workloads/services/service-like.ts';
+import { imageVolumeWarnings } from '../../workloads/services/data-warnings.ts';
+import { serviceWarnings } from '../../workloads/services/service-warnings.ts';
 import {
   isRollback,
   requireSpec,
   toResolve,
   updateService,
-} from '../../services/update-service.ts';
+} from '../../workloads/services/update-service.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
-import { newService, requireNameFree, resolveReferences } from '../../services/write-service.ts';
-import { lostGuardWarnings, neighboursOf } from '../../services/lost-guards.ts';
-import { attachAuthServers } from '../../services/service-routes.ts';
+import {
+  newService,
+  requireNameFree,
+  resolveReferences,
+} from '../../workloads/services/write-service.ts';
+import { lostGuardWarnings, neighboursOf } from '../../workloads/services/lost-guards.ts';
+import { attachAuthServers } from '../../workloads/services/service-routes.ts';
 
 type ServiceHandlers = Pick<
   ControlHandlers,

@@ -3,13 +3,13 @@ import { ClusterError, hasCode, mapBounded, messageOf } from '#lib';
 import type { Ms } from '#lib';
 import { GetTaskStatsResponse, NodeState, TaskState, WorkReadStats } from '#proto';
 import type { Node, Task, TaskStats } from '#proto';
-import { untilConnected } from '../../agent-requests/index.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
 import type { ReadTransaction } from '../../store/types.ts';
-import { stateOf } from '../../tasks/task-state.ts';
-import { firstAnswer } from '../../agent-requests/first-answer.ts';
+import { stateOf } from '../../base/tasks/task-state.ts';
+import { firstAnswer } from '../../base/agent-requests/first-answer.ts';
 import { hostnameOf } from '../images/image-progress.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findScope } from '../../objects/refs.ts';
+import { findScope } from '../../base/objects/refs.ts';
 
 /** Maximum tasks per call: the response is not paginated. */
 const tasksMax = 10_000;

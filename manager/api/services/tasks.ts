@@ -3,9 +3,9 @@ import type { GetTaskRequest, ListTasksRequest } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pageOf } from '../pages.ts';
-import { redactTask } from '../../objects/redact.ts';
-import { findNode, findService, findTask } from '../../objects/refs.ts';
-import { isHistory } from '../../services/service-counts.ts';
+import { redactTask } from '../../base/objects/redact.ts';
+import { findNode, findService, findTask } from '../../base/objects/refs.ts';
+import { isHistory } from '../../workloads/services/service-counts.ts';
 
 function page(tx: ReadTransaction, request: ListTasksRequest): ListTasksResponse {
   const { serviceRef, nodeRef, includeHistory, afterId } = request;

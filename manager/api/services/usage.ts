@@ -1,4 +1,4 @@
-import { usageHistory } from '../../usage/index.ts';
+import { usageHistory } from '../../monitoring/usage/index.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 
 export function usageHandlers(options: ControlOptions): Pick<ControlHandlers, 'getUsageHistory'> {

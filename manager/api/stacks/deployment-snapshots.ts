@@ -2,9 +2,9 @@
 import { ClusterError, messageOf } from '#lib';
 import { deploymentSnapshotsKept, parseSnapshotId, timedSnapshotId } from '#proto';
 import type { Volume } from '#proto';
-import { untilConnected } from '../../agent-requests/index.ts';
-import { snapshotTargets } from '../../stacks/stack-snapshots.ts';
-import type { TakenSnapshot } from '../../stacks/stack-snapshots.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
+import { snapshotTargets } from '../../workloads/stacks/stack-snapshots.ts';
+import type { TakenSnapshot } from '../../workloads/stacks/stack-snapshots.ts';
 import type { WriteTransaction } from '../../store/types.ts';
 import { nameOf, refused } from '../../volumes/data-requests.ts';
 import { NodeTransfers } from '../../volumes/index.ts';

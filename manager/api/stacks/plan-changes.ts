@@ -11,17 +11,17 @@ import {
   parseSnapshotId,
 } from '#proto';
 import type { CallContext, PlannedChange, RemoveStackRequest, RollbackStackRequest } from '#proto';
-import { planChanges, planDifferences } from '../../insight/plan/index.ts';
-import { removeListed } from '../../stacks/index.ts';
+import { planChanges, planDifferences } from '../../monitoring/insight/plan/index.ts';
+import { removeListed } from '../../workloads/stacks/index.ts';
 import type { ReadTransaction, StoreEvent } from '../../store/types.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { clusterOf, findService, findStack } from '../../objects/refs.ts';
+import { clusterOf, findService, findStack } from '../../base/objects/refs.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
 import { seal, unseal } from './seal-io.ts';
 import { serviceHandlers } from '../services/services.ts';
 import { stackHandlers } from './stacks.ts';
 import { stackLabel } from '#scheduler';
-import { hiddenValuesOf } from '../../stacks/stack-revisions.ts';
+import { hiddenValuesOf } from '../../workloads/stacks/stack-revisions.ts';
 
 type Answer = NonNullable<ApplyPlanResponse['answer']>;
 

@@ -38,26 +38,26 @@ import {
   stackRevisions,
   staleFileWarnings,
   withKeptFiles,
-} from '../../stacks/index.ts';
+} from '../../workloads/stacks/index.ts';
 import { isOversize } from '../../store/write-queue.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pageOf } from '../pages.ts';
-import { redactStack } from '../../objects/redact.ts';
-import { findStack } from '../../objects/refs.ts';
+import { redactStack } from '../../base/objects/redact.ts';
+import { findStack } from '../../base/objects/refs.ts';
 import type { ResolveImages } from '../images/resolve-images.ts';
-import { lostGuardWarnings } from '../../services/lost-guards.ts';
-import { serviceWarnings } from '../../services/service-warnings.ts';
-import { previousGood } from '../../stacks/restore-stack.ts';
-import { diskChangeWarnings } from '../../stacks/stack-disks.ts';
-import { requestRemoval, rollBackStack } from '../../stacks/stack-requests.ts';
+import { lostGuardWarnings } from '../../workloads/services/lost-guards.ts';
+import { serviceWarnings } from '../../workloads/services/service-warnings.ts';
+import { previousGood } from '../../workloads/stacks/restore-stack.ts';
+import { diskChangeWarnings } from '../../workloads/stacks/stack-disks.ts';
+import { requestRemoval, rollBackStack } from '../../workloads/stacks/stack-requests.ts';
 import {
   recordSnapshot,
   requireNoRestore,
   restoreStackData,
   revisionForData,
   snapshotAfter,
-} from '../../stacks/stack-snapshots.ts';
+} from '../../workloads/stacks/stack-snapshots.ts';
 import type { WriteTransaction } from '../../store/types.ts';
 import { requireKept, snapshotBefore } from './deployment-snapshots.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '#proto';
 import type { Node } from '#proto';
 import { checkedVolumeSpec } from '#spec/validation';
-import { untilConnected } from '../../agent-requests/index.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import {
   convert,
@@ -19,7 +19,7 @@ import {
   interrupted,
   removableOn,
   sourceOf,
-} from '../../services/local-volumes.ts';
+} from '../../workloads/services/local-volumes.ts';
 import { convertedLabel } from '../../volumes/write-volume.ts';
 
 type LocalVolumeHandlers = Pick<ControlHandlers, 'removeLocalVolume' | 'convertVolume'>;

@@ -16,8 +16,8 @@ import {
 } from '#proto';
 import type { Snapshot, Volume } from '#proto';
 import { checkedVolumeSpec, quoted } from '#spec/validation';
-import { untilConnected } from '../../agent-requests/index.ts';
-import { findNode, findVolume } from '../../objects/refs.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
+import { findNode, findVolume } from '../../base/objects/refs.ts';
 import { nameOf, refused, requireIdle } from '../../volumes/data-requests.ts';
 import { NodeTransfers } from '../../volumes/index.ts';
 import { listSnapshots, removeSnapshots, takeSnapshots } from '../../volumes/node-requests.ts';

@@ -3,9 +3,9 @@ import { ClusterError, hasCode } from '#lib';
 import { ListVolumeBackupsResponse, NodeState, Volume, VolumeSpec, WorkListBackups } from '#proto';
 import type { ListVolumeBackupsRequest, Node } from '#proto';
 import { checkedVolumeSpec, parseStoreUrl } from '#spec/validation';
-import { firstAnswer } from '../../agent-requests/first-answer.ts';
-import { printable, untilConnected } from '../../agent-requests/index.ts';
-import { findNode, findVolume } from '../../objects/refs.ts';
+import { firstAnswer } from '../../base/agent-requests/first-answer.ts';
+import { printable, untilConnected } from '../../base/agent-requests/index.ts';
+import { findNode, findVolume } from '../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import {
   knowsOwners,

@@ -12,7 +12,7 @@ import {
 } from '#proto';
 import type { RestoreVolumeHeader, RestoreVolumeRequest, Volume } from '#proto';
 import { parseStoreUrl } from '#spec/validation';
-import { untilConnected } from '../../agent-requests/index.ts';
+import { untilConnected } from '../../base/agent-requests/index.ts';
 import {
   NodeTransfers,
   isRestoredInPlace,
@@ -27,7 +27,7 @@ import { parseSnapshotLocation } from '../../volumes/restic-repositories.ts';
 import { ResticBackups } from './restic-backups.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
-import { findVolume } from '../../objects/refs.ts';
+import { findVolume } from '../../base/objects/refs.ts';
 import {
   adopt,
   endMove,

@@ -12,7 +12,7 @@ import { checkedVolumeSpec } from '#spec/validation';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { pageOf } from '../pages.ts';
-import { findVolume } from '../../objects/refs.ts';
+import { findVolume } from '../../base/objects/refs.ts';
 import { ownersOf } from '../../volumes/service-volumes.ts';
 import { createVolume, removeVolume, updateVolume } from '../../volumes/write-volume.ts';
 

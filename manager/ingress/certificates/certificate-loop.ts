@@ -2,9 +2,9 @@
 import { assert } from '#lib';
 import type { Ms } from '#lib';
 import type { Certificate, IssuedCertificate } from '#proto';
-import type { LeaderLoop } from '../../loops/leader-loops.ts';
-import { ReconcileLoop } from '../../loops/reconcile-loop.ts';
-import { clusterOf } from '../../objects/refs.ts';
+import type { LeaderLoop } from '../../base/loops/leader-loops.ts';
+import { ReconcileLoop } from '../../base/loops/reconcile-loop.ts';
+import { clusterOf } from '../../base/objects/refs.ts';
 import type { ReadTransaction, StoreEvent, Subscription } from '../../store/types.ts';
 import { Orders } from './acme/orders.ts';
 import { isInPrivateDomain } from '#spec/service/private-domains';

@@ -2,10 +2,10 @@
 import { webcrypto } from 'node:crypto';
 import type { Ms } from '#lib';
 import { IssuedCertificate, Issuer } from '#proto';
-import { backdateMs } from '../../ca/renewal.ts';
-import { keyIdOf } from '../../ca/root-io.ts';
-import { rootLifeMs } from '../../ca/signer.ts';
-import { algorithm, derOf, pem, serialNumber, x509 } from '../../ca/x509-io.ts';
+import { backdateMs } from '../../trust/ca/renewal.ts';
+import { keyIdOf } from '../../trust/ca/root-io.ts';
+import { rootLifeMs } from '../../trust/ca/signer.ts';
+import { algorithm, derOf, pem, serialNumber, x509 } from '../../trust/ca/x509-io.ts';
 import { privateDomains } from '#spec/service/private-domains';
 import { rootIds } from './names.ts';
 import { dayMs } from './plan.ts';

@@ -4,8 +4,8 @@ import type { KeyObject } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { Ms } from '#lib';
 import { IssuedCertificate } from '#proto';
-import { printable } from '../../agent-requests/printable.ts';
-import { certificateBlocks } from '../../ca/x509-io.ts';
+import { printable } from '../../base/agent-requests/printable.ts';
+import { certificateBlocks } from '../../trust/ca/x509-io.ts';
 import { isWildcard } from './names.ts';
 
 /** HAProxy's socket takes a certificate in one piece, which has to fit its buffer. */

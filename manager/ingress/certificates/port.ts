@@ -2,7 +2,7 @@
 import type { Ms } from '#lib';
 import type { HttpAnswer, HttpRequest } from '#lib/http-request-io';
 import type { AcmeCredentials, AcmeOrder, AcmeSpec, IssuedCertificate, Issuer } from '#proto';
-import type { LoopDependencies } from '../../loops/leader-loops.ts';
+import type { LoopDependencies } from '../../base/loops/leader-loops.ts';
 import type { OpenZone } from '../dns/provider.ts';
 
 export interface JwsHeader {

@@ -2,7 +2,7 @@
 import type { Ms } from '#lib';
 import { CertificateSourceNames, CertificateState } from '#proto';
 import type { CertificateStatus } from '#proto';
-import type { LoopDependencies } from '../../loops/leader-loops.ts';
+import type { LoopDependencies } from '../../base/loops/leader-loops.ts';
 import { hourMs } from './plan.ts';
 import { certificateStatus } from './status.ts';
 

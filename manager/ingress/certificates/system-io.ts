@@ -1,7 +1,7 @@
 /** The real keys and networks of the certificate loop. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { sendHttp } from '#lib/http-request-io';
-import { algorithm, certificateBlocks, x509 } from '../../ca/x509-io.ts';
+import { algorithm, certificateBlocks, x509 } from '../../trust/ca/x509-io.ts';
 import { openZone } from '../dns/open-io.ts';
 import { addressesOf, changeDns } from './acme/dns-io.ts';
 import { issueFromRoot, makeKey, makeRoot } from './keys-io.ts';

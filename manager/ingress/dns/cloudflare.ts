@@ -1,8 +1,8 @@
 /** A zone at Cloudflare, through version 4 of its API. */
 import { messageOf } from '#lib';
 import type { DnsZoneSpec } from '#proto';
-import { ProviderError, objectIn, reasonText } from '../../hooks/hook.ts';
-import type { SendHttp } from '../../hooks/hook.ts';
+import { ProviderError, objectIn, reasonText } from '../../base/hooks/hook.ts';
+import type { SendHttp } from '../../base/hooks/hook.ts';
 import { ChangeRefused } from './provider.ts';
 import type { DnsRecord, RecordChange, ZoneClient } from './provider.ts';
 import { canonical } from './targets.ts';

@@ -1,6 +1,6 @@
 /** A zone behind a hook (docs/guides/dns.md#a-hook). */
-import { callHook } from '../../hooks/hook.ts';
-import type { Hook, SendHttp } from '../../hooks/hook.ts';
+import { callHook } from '../../base/hooks/hook.ts';
+import type { Hook, SendHttp } from '../../base/hooks/hook.ts';
 import { ChangeRefused } from './provider.ts';
 import type { DnsRecord, ZoneClient } from './provider.ts';
 import { canonical } from './targets.ts';

@@ -3,7 +3,7 @@ import { systemClock } from '#lib/clock-io';
 import { sendHttp } from '#lib/http-request-io';
 import { DnsProvider } from '#proto';
 import type { DnsZoneSpec } from '#proto';
-import { tokenIn } from '../../hooks/hook.ts';
+import { tokenIn } from '../../base/hooks/hook.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { exchange } from './exchange-io.ts';
 import { CloudflareZone } from './cloudflare.ts';

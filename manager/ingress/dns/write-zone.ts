@@ -5,7 +5,7 @@ import { DnsProvider, DnsZone } from '#proto';
 import type { DnsZoneSpec, UpdateDnsZoneRequest } from '#proto';
 import { stackLabel } from '#scheduler';
 import { quoted } from '#spec/validation';
-import { requireProviderUrl } from '../../hooks/hook.ts';
+import { requireProviderUrl } from '../../base/hooks/hook.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { parseDnsServer } from './wire.ts';
 import { canonical, targetsMax } from './targets.ts';

@@ -1,6 +1,6 @@
 import { ClusterError } from '#lib';
 import type { Random } from '#lib';
-import type { SeedState } from '../../restore/index.ts';
+import type { SeedState } from '../../cluster/restore/index.ts';
 import type { Etcd, Operation } from './etcd-port.ts';
 import type { Keys } from './keys.ts';
 import { encodeJson, SnapshotCheck, snapshotParts } from './values.ts';

@@ -9,7 +9,7 @@ import type { Ms } from '#lib';
 import { CopyLink, CopyState, MirrorPhase, NodeState, VolumeMovePhase } from '#proto';
 import { hasTwoCopies, mirrorCopy, wantsTwoCopies } from '#proto';
 import type { MirrorReport, Node, Volume, VolumeMirror } from '#proto';
-import { isLeaving } from '../../tasks/volume-location.ts';
+import { isLeaving } from '../../base/tasks/volume-location.ts';
 
 const { ALONE, ARMING, PAIRED, SEALING, MEETING } = MirrorPhase;
 

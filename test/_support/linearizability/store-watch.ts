@@ -1,7 +1,7 @@
 /** Checks the guarantees of watches of the store and of the control API. */
 import { assert, assertNever } from '#lib';
 import type { Commit, ReadTransaction, Store, StoreEvent, Subscription, TableName } from '#manager';
-import { redactService } from '#manager/objects/redact';
+import { redactService } from '#manager/base/objects/redact';
 import { definitionOf, isWatched, tableNames } from '#manager/store/tables';
 import type { AnyObject } from '#manager/store/types';
 import { WatchEventKind } from '#proto';

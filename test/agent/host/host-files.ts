@@ -7,7 +7,7 @@ import { ClusterError, silentLogger } from '#lib';
 import { AgentState, TaskVolume } from '#proto';
 import { fileStorage, hostFiles, requireKnownFormats } from '#agent';
 import { fileKeyStore } from '#agent/network/wireguard/index';
-import { FileKey } from '#manager/keys/keyring-io';
+import { FileKey } from '#manager/trust/keys/keyring-io';
 import { assigned } from '#test/_support/agent-world';
 import { testCipher } from '#test/_support/file-cipher';
 import { poll } from '#test/_support/poll';

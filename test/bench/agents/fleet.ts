@@ -3,7 +3,7 @@
  * join, then opens their sessions on request.
  */
 import { anonymousClient } from '#daemon/tls/manager-channels-io';
-import { makeKeyAndRequest } from '#manager/ca/certificates-io';
+import { makeKeyAndRequest } from '#manager/trust/ca/certificates-io';
 import { CertificateAuthorityService, GetRootCertificateRequest } from '#proto';
 import { IssueCertificateRequest } from '#proto';
 import { callUnary } from '#proto/rpc';

@@ -5,7 +5,7 @@
 import tls from 'node:tls';
 import type { TLSSocket } from 'node:tls';
 import { Channels } from '#daemon/tls/manager-channels-io';
-import { managerServerName } from '#manager/ca/signer';
+import { managerServerName } from '#manager/trust/ca/signer';
 import { AgentHello, AgentMessage, Heartbeat, ManagerMessage, NodeDescription } from '#proto';
 import { FrameReader, Resources, StatusBatch, TaskState, TaskStatus } from '#proto';
 import { HeldImage, HeldImages, TaskStatusUpdate, frameOf, sessionProtocol } from '#proto';

@@ -6,7 +6,7 @@ import { UsageSampler } from '#agent/usage/sampler';
 import type { SampledTask } from '#agent/usage/sampler';
 import { silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
-import { FileKey } from '#manager/keys/keyring-io';
+import { FileKey } from '#manager/trust/keys/keyring-io';
 import { AgentState, Task } from '#proto';
 
 export interface SamplerJob {

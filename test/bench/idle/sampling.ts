@@ -14,7 +14,7 @@ import { History } from '#agent/usage/history';
 import { ownNode } from '#agent/usage/read-history';
 import { savePeriodMs } from '#agent/usage/sampler';
 import { silentLogger } from '#lib';
-import { FileKey } from '#manager/keys/keyring-io';
+import { FileKey } from '#manager/trust/keys/keyring-io';
 import { UsageState, coarseUsage, fineUsage } from '#proto';
 import type { RuntimeTask } from '#test/_support/lab';
 import type { Row } from '../row.ts';

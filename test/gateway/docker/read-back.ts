@@ -7,7 +7,7 @@ import { createSchema } from '#gateway/docker/containers/create-schema';
 import { asService, jobSpec } from '#gateway/docker/containers/job-spec';
 import { withWritten, writtenOf } from '#gateway/docker/containers/written';
 import { parseWith } from '#gateway/docker/http/schema';
-import { specWithoutValues } from '#manager/api/roles/redaction';
+import { specWithoutValues } from '#manager/access/roles/redaction';
 import { Service } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { lean } from '#test/_support/docker-scenarios/fields';

@@ -9,7 +9,7 @@ import { shownSpec, withNotes, withUpdatedNotes } from '#gateway/docker/specs/no
 import { serviceSpecSchema } from '#gateway/docker/specs/schema';
 import { VolumeStorage } from '#proto';
 import type { DockerContainer, DockerSpec } from '#gateway/docker/specs/schema';
-import { specWithoutValues } from '#manager/api/roles/redaction';
+import { specWithoutValues } from '#manager/access/roles/redaction';
 import {
   ContainerSpec,
   DnsName,

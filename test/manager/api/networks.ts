@@ -1,6 +1,6 @@
 import test from 'ava';
 import { checkedClusterSpec } from '#manager/cluster/write-cluster';
-import { serviceOn } from '#manager/dispatcher/network-content';
+import { serviceOn } from '#manager/leader/dispatcher/network-content';
 import {
   ClusterSpec,
   CreateNetworkRequest,

@@ -2,7 +2,7 @@ import test from 'ava';
 import { Availability, NodeSpec, RegistryAuth, ServiceSpec, StackChangeKind } from '#proto';
 import { ChangePlan, PlannedObject } from '#proto';
 import type { ApplyPlanResponse, ContainerSpec, PlanChangesResponse } from '#proto';
-import { planDifferences } from '../../../manager/insight/plan/index.ts';
+import { planDifferences } from '../../../manager/monitoring/insight/plan/index.ts';
 import { aCall, aSpec, refusal } from '#test/_support/control';
 import {
   answered,

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { RootCa, RotateRootCertificateRequest, toJson } from '#proto';
 import { Cluster, GetClusterRequest, NodeDescription, NodeRole } from '#proto';
-import { makeRootCa } from '#manager/ca/certificates-io';
+import { makeRootCa } from '#manager/trust/ca/certificates-io';
 import { aCall, aReadyNode, makeTestControl } from '#test/_support/control';
 import type { TestControl } from '#test/_support/control';
 

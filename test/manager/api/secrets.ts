@@ -69,14 +69,14 @@ const requests: Readonly<Record<keyof typeof ControlService, Asked | undefined>>
   // test/manager/ingress/certificates.ts has certificates, and checks that no key is returned.
   listCertificates: {},
   getRouteRoots: {},
-  // These need an agent. test/manager/addresses/addresses.ts checks that no error quotes the token.
+  // These need an agent. test/manager/ingress/addresses/addresses.ts checks that no error quotes the token.
   createAddress: undefined,
   listAddresses: {},
   moveAddress: undefined,
   removeAddress: undefined,
   retryCertificate: { name: 'app.example.com' },
   renewCertificate: { name: 'app.example.com' },
-  // These need a provider. test/manager/auth/oidc.ts has one, and checks that its secret is not returned.
+  // These need a provider. test/manager/access/auth/oidc.ts has one, and checks that its secret is not returned.
   createProvider: undefined,
   updateProvider: undefined,
   listProviders: {},

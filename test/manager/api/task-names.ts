@@ -4,7 +4,7 @@ import { CreateServiceRequest, TaskState, TaskStatus } from '#proto';
 import type { Task } from '#proto';
 import { taskName } from '#client/lists';
 import { runningTask } from '#manager/api/services/exec';
-import { findScope } from '#manager/objects/refs';
+import { findScope } from '#manager/base/objects/refs';
 import { aCall, aReadyNode, aSpec, makeTestControl } from '#test/_support/control';
 import { aTask } from '#test/_support/objects';
 

@@ -1,6 +1,6 @@
 /** The leader with real samplers on its nodes. */
 import test from 'ava';
-import { recentUsage } from '#manager/usage/index';
+import { recentUsage } from '#manager/monitoring/usage/index';
 import { GetUsageHistoryRequest, NodeState, NodeStatus, UsageKind, UsageSeries } from '#proto';
 import { aCall, aReadyNode, aSpec, makeTestControl, refusal } from '#test/_support/control';
 import { FakeWorker } from '#test/_support/fake-worker';

@@ -20,7 +20,7 @@ import {
 } from '#proto';
 import type { Service } from '#proto';
 import { stackLabel } from '#scheduler';
-import { applyStack } from '#manager/stacks/apply-stack';
+import { applyStack } from '#manager/workloads/stacks/apply-stack';
 import { convertedLabel } from '#manager/volumes/write-volume';
 import {
   aCall,

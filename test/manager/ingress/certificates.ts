@@ -29,7 +29,7 @@ import { issueFromRoot } from '#manager/ingress/certificates/keys-io';
 import { readCertificate } from '#manager/ingress/certificates/pem-io';
 import { servedCertificate } from '#manager/ingress/certificates/served';
 import { systemPort } from '#manager/ingress/certificates/system-io';
-import { clusterOf } from '#manager/objects/refs';
+import { clusterOf } from '#manager/base/objects/refs';
 import { aCaller, aGrant } from '../../_support/callers.ts';
 import { addRoutes } from '../../_support/certificate-world.ts';
 import { makeCertificate } from '../../_support/certificates.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { lostGuardWarnings } from '#manager/services/lost-guards';
+import { lostGuardWarnings } from '#manager/workloads/services/lost-guards';
 import { Route, Service, ServiceSpec } from '#proto';
 
 /** "SCHEME://HOST/PATH", followed by "!" if it has a login, or by ">" if it redirects. */

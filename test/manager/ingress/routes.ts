@@ -5,7 +5,7 @@ import { DeployStackRequest, PortConfig, PublishMode, Role, Route, UpdateConfig 
 import type { ClusterSpec, ServiceSpec } from '#proto';
 import type { PlanChangesResponse } from '#proto';
 import { planText } from '../../../cli/plan/plan-text.ts';
-import { clusterOf } from '#manager/objects/refs';
+import { clusterOf } from '#manager/base/objects/refs';
 import { aGrant } from '#test/_support/callers';
 import { refusal } from '#test/_support/control';
 import { StackWorld, stackSecret, stackService } from '#test/_support/stack-world';

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type protobuf from 'protobufjs';
-import { reviseService, revisionsOf } from '#manager/objects/revisions';
+import { reviseService, revisionsOf } from '#manager/base/objects/revisions';
 import { decodeEntry } from '#manager/store/action';
 import { storeVersion } from '#manager/store/stored-versions';
 import { clusterVersionOf, isKnownToAll, VersionGate } from '#manager/store/version-gate';

@@ -10,7 +10,7 @@ import {
   VolumeSpec,
   nodeDisconnected,
 } from '#proto';
-import { requireCommandAuthor } from '#manager/confinement/index';
+import { requireCommandAuthor } from '#manager/access/confinement/index';
 import { VolumeBackups, backupDueMs } from '#manager/volumes/volume-backups';
 import { adoptCopy, giveUpData, restoredVolume } from '#manager/volumes/volume-changes';
 import { makeTestStore } from '#test/_support/test-store';

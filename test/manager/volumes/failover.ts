@@ -5,8 +5,8 @@ import { NodeState, VolumeLossAction, VolumeSpec, VolumeStorage, snapshotId } fr
 import { ContainerSpec, Mount, MountKind, Task, TaskSpec, TaskState } from '#proto';
 import { TaskStatus, UpdateConfig } from '#proto';
 import type { Volume } from '#proto';
-import { lateAtMs } from '#manager/orchestrator/update-slot';
-import { applyWrite } from '#manager/scheduling/scheduling-writes';
+import { lateAtMs } from '#manager/leader/orchestrator/update-slot';
+import { applyWrite } from '#manager/leader/scheduling/scheduling-writes';
 import { StandbyLoop } from '#manager/volumes/standby-loop';
 import { beginClone } from '#manager/volumes/snapshot-requests';
 import { createVolume } from '#manager/volumes/write-volume';

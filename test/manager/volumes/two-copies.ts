@@ -4,7 +4,7 @@ import type { Clock } from '#lib';
 import { ContainerSpec, ControlService, MirrorPhase, Mount, MountKind } from '#proto';
 import { NodeState, TaskSpec, TaskState } from '#proto';
 import type { Node, Volume } from '#proto';
-import { udpExchange } from '#manager/insight/diagnose/node-ports';
+import { udpExchange } from '#manager/monitoring/insight/diagnose/node-ports';
 import { storeVersion } from '#manager/store/stored-versions';
 import { hasFailoverRoom } from '#manager/volumes/failover-room';
 import { chooseSecondary } from '#manager/volumes/mirror/choose-secondary';

@@ -3,7 +3,7 @@ import { backoffMs, hash32, messageOf } from '#lib';
 import type { Ms, Random } from '#lib';
 import { AcmeAttempts } from '#proto';
 import type { AcmeSpec, Certificate, IssuedCertificate, Issuer } from '#proto';
-import { printable } from '../../../agent-requests/printable.ts';
+import { printable } from '../../../base/agent-requests/printable.ts';
 import {
   backoffEndMs,
   budgetAtMs,
