@@ -48,7 +48,7 @@ const entryPoints = [
   // Libraries of single files, so that a command loads only what it uses.
   /^#(?:spec|client|cli)\//,
   /^#proto\/(?:rpc|containerd|serve-io|backup-io|node-stream-io|client-link-io|port-probe-io)$/,
-  /^#gateway\/docker\/index$/,
+  /^#gateway\/docker\/(?:specs\/)?index$/,
   /^raft-ts\/node$/,
 ];
 /** Additional entry points for the composition root, which wires the adapters together. */

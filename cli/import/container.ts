@@ -1,14 +1,16 @@
 /** The container of a Swarm service as Compose attributes, except for what refers to other objects. */
 import { variablesOf } from '#spec/compose/convert/container-env';
+import type { DockerContainer } from '#gateway/docker/specs/index';
+import { ContainerSpec } from '#proto';
+import type { TaskSpec } from '#proto';
 import type { ComposeHealthcheck, ComposeService, TextMap } from '#spec/compose/index';
-import type { Fields } from './fields.ts';
-import { compact, durationIn, durationOf, labelsOf } from './values.ts';
+import { compact, durationOf, givenDuration, labelsOf } from './values.ts';
 import type { Note } from './values.ts';
 
 /** In Swarm every value is a template; in a Compose file, only one that refers to the service, node or task. */
-function environmentOf(container: Fields, note: Note): TextMap {
+function environmentOf({ env }: ContainerSpec, note: Note): TextMap {
   const variables = new Map<string, string>();
-  for (const line of container.texts('Env')) {
+  for (const line of env) {
     const [, name = line, value] = /^([^=]*)=(.*)$/s.exec(line) ?? [];
     if (value === undefined) {
       // Compose would take the value from the shell of whoever deploys.
@@ -26,73 +28,46 @@ function environmentOf(container: Fields, note: Note): TextMap {
   return Object.fromEntries(variables);
 }
 
-function healthOf(check: Fields): ComposeHealthcheck {
-  return compact<ComposeHealthcheck>({
-    test: check.texts('Test'),
-    interval: durationIn(check, 'Interval'),
-    timeout: durationIn(check, 'Timeout'),
-    retries: check.number('Retries') || undefined,
-    start_period: durationIn(check, 'StartPeriod'),
-    start_interval: durationIn(check, 'StartInterval'),
-  });
-}
-
-function securityOf(privileges: Fields): readonly string[] {
-  const seccomp = privileges.struct('Seccomp');
-  const appArmor = privileges.struct('AppArmor');
-  // Containers have no SELinux labels. A custom seccomp profile stays unread, and gets a note.
-  privileges.struct('SELinuxContext').skip(['Disable']);
-  return [
-    ...(privileges.flag('NoNewPrivileges') ? ['no-new-privileges'] : []),
-    ...(seccomp.text('Mode') === 'unconfined' ? ['seccomp=unconfined'] : []),
-    ...(appArmor.text('Mode') === 'disabled' ? ['apparmor=unconfined'] : []),
-  ];
-}
-
-/** From lines of /etc/hosts. */
-const hostsOf = (container: Fields): readonly string[] =>
-  container.texts('Hosts').flatMap((line) => {
-    const [address, ...names] = line.trim().split(/\s+/);
-    return names.map((name) => `${name}=${address}`);
-  });
-
-export function containerOf(container: Fields, note: Note): ComposeService {
-  const dns = container.struct('DNSConfig');
-  const graceNs = container.number('StopGracePeriod');
-  container.skip(['Isolation'], ['default']);
+export function containerOf(task: TaskSpec, given: DockerContainer, note: Note): ComposeService {
+  const [container = ContainerSpec.create()] = task.containers;
+  const { health, security, stopGracePeriodMs: graceMs } = container;
   return compact<ComposeService>({
-    image: container.text('Image'),
-    entrypoint: container.texts('Command'),
-    command: container.texts('Args'),
+    image: container.image,
+    entrypoint: container.command,
+    command: container.args,
     environment: environmentOf(container, note),
-    labels: labelsOf(container),
-    hostname: container.text('Hostname'),
-    working_dir: container.text('Dir'),
-    user: container.text('User'),
-    group_add: container.texts('Groups'),
-    init: container.flag('Init'),
-    tty: container.flag('TTY'),
-    stdin_open: container.flag('OpenStdin'),
-    read_only: container.flag('ReadOnly'),
-    stop_signal: container.text('StopSignal'),
-    stop_grace_period: graceNs === undefined ? undefined : durationOf(graceNs),
-    healthcheck: healthOf(container.struct('Healthcheck')),
-    cap_add: container.texts('CapabilityAdd'),
-    cap_drop: container.texts('CapabilityDrop'),
-    security_opt: securityOf(container.struct('Privileges')),
-    sysctls: container.map('Sysctls'),
-    ulimits: Object.fromEntries(
-      container
-        .list('Ulimits')
-        .map((one) => [
-          one.text('Name'),
-          { soft: one.number('Soft') ?? 0, hard: one.number('Hard') ?? 0 },
-        ]),
-    ),
-    oom_score_adj: container.number('OomScoreAdj') || undefined,
-    dns: dns.texts('Nameservers'),
-    dns_search: dns.texts('Search'),
-    dns_opt: dns.texts('Options'),
-    extra_hosts: hostsOf(container),
+    labels: labelsOf(container.labels),
+    hostname: task.hostname,
+    working_dir: container.workingDirectory,
+    user: container.user,
+    group_add: container.groups,
+    init: container.hasInit,
+    tty: container.tty,
+    stdin_open: given.OpenStdin,
+    read_only: container.isReadOnly,
+    stop_signal: container.stopSignal,
+    stop_grace_period: graceMs === undefined ? undefined : durationOf(graceMs),
+    healthcheck: compact<ComposeHealthcheck>({
+      test: given.Healthcheck?.Test,
+      interval: givenDuration(health?.intervalMs),
+      timeout: givenDuration(health?.timeoutMs),
+      retries: health?.retries,
+      start_period: givenDuration(health?.startPeriodMs),
+      start_interval: givenDuration(health?.startIntervalMs),
+    }),
+    cap_add: container.capabilityAdd,
+    cap_drop: container.capabilityDrop,
+    security_opt: [
+      ...(security?.noNewPrivileges ? ['no-new-privileges'] : []),
+      ...(security?.isSeccompUnconfined ? ['seccomp=unconfined'] : []),
+      ...(security?.apparmorProfile ? [`apparmor=${security.apparmorProfile}`] : []),
+    ],
+    sysctls: container.sysctls,
+    ulimits: Object.fromEntries(container.ulimits.map(({ name, ...limits }) => [name, limits])),
+    oom_score_adj: container.oomScoreAdj || undefined,
+    dns: task.dns?.nameservers,
+    dns_search: task.dns?.search,
+    dns_opt: task.dns?.options,
+    extra_hosts: task.hosts.map((host) => host.replace(':', '=')),
   });
 }

@@ -1,12 +1,17 @@
 /** A Swarm service as a service of a Compose file. */
+import { portOf } from '#gateway/docker/specs/index';
+import type { DockerContainer, DockerMount, DockerSpec } from '#gateway/docker/specs/index';
+import { ContainerSpec, MountKind, TaskSpec } from '#proto';
+import type { FileReference, Mount } from '#proto';
 import type { ComposeFileReference, ComposeMount, ComposeMountBind } from '#spec/compose/index';
 import type { ComposeMountVolume, ComposeService } from '#spec/compose/index';
 import type { ComposeServiceNetwork } from '#spec/compose/index';
 import { containerOf } from './container.ts';
 import { deploymentOf } from './deploy.ts';
-import type { Fields } from './fields.ts';
+import { supportedSpec } from './lenient.ts';
 import { attachmentsOf } from './swarm.ts';
-import { bytesOf, compact } from './values.ts';
+import type { SwarmService } from './swarm.ts';
+import { bytesOf, compact, labelsOf } from './values.ts';
 import type { Note } from './values.ts';
 
 export type Kind = 'networks' | 'volumes' | 'secrets' | 'configs';
@@ -18,16 +23,15 @@ export interface ServiceContext {
   /** By ID; the ID itself for an unknown network. */
   readonly networkName: (id: string) => string;
   /** Records that the service uses an object, and returns its key in the file. */
-  readonly use: (kind: Kind, name: string, mount?: Fields) => string;
+  readonly use: (kind: Kind, name: string, mount?: DockerMount) => string;
 }
 
-function networksOf(spec: Fields, context: ServiceContext): ComposeService {
+function networksOf(name: string, task: TaskSpec, context: ServiceContext): ComposeService {
   const { stack, key, note } = context;
-  const name = spec.text('Name');
-  const all = attachmentsOf(spec).map((one) => ({
-    network: context.networkName(one.text('Target')),
+  const all = task.networks.map((one) => ({
+    network: context.networkName(one.network),
     // Docker's client adds the key, but a deployment does so only on the stack's own networks.
-    aliases: [...new Set([...one.texts('Aliases'), ...(name === `${stack}_${key}` ? [] : [name])])],
+    aliases: [...new Set([...one.aliases, ...(name === `${stack}_${key}` ? [] : [name])])],
   }));
   if (all.some(({ network }) => network === 'host'))
     return compact<ComposeService>({ network_mode: 'host' });
@@ -42,93 +46,96 @@ function networksOf(spec: Fields, context: ServiceContext): ComposeService {
   return compact<ComposeService>({ networks: Object.fromEntries(entries) });
 }
 
-function mountsOf(mount: Fields, { note, use }: ServiceContext): readonly ComposeMount[] {
-  const type = mount.text('Type') || 'bind';
-  const source = mount.text('Source');
-  const target = mount.text('Target');
-  mount.skip(['Consistency']);
-  if (type === 'tmpfs') {
-    const options = mount.struct('TmpfsOptions');
-    const tmpfs = compact<NonNullable<ComposeMount['tmpfs']>>({
-      size: bytesOf(options.number('SizeBytes')),
-      mode: options.number('Mode') || undefined,
-    });
-    return [compact<ComposeMount>({ type, target, tmpfs })];
+/** `given` has what a Compose file can say and a service's spec cannot. */
+function mountOf(mount: Mount, given: DockerMount, { note, use }: ServiceContext): ComposeMount {
+  const { kind, source, target } = mount;
+  const base = { target, read_only: mount.isReadOnly };
+  if (kind === MountKind.TMPFS) {
+    const options = { size: bytesOf(mount.tmpfsSizeBytes), mode: mount.tmpfsMode || undefined };
+    const tmpfs = compact<NonNullable<ComposeMount['tmpfs']>>(options);
+    return compact<ComposeMount>({ type: 'tmpfs', ...base, tmpfs });
   }
-  const base = { target, read_only: mount.flag('ReadOnly') };
-  if (type === 'volume' || type === 'cluster') {
-    const options = mount.struct('VolumeOptions');
-    const volume = compact<ComposeMountVolume>({
-      nocopy: options.flag('NoCopy'),
-      subpath: options.text('Subpath'),
-    });
-    const key = source === '' ? undefined : use('volumes', source, mount);
-    return [compact<ComposeMount>({ type: 'volume', source: key, ...base, volume })];
+  if (kind !== MountKind.BIND) {
+    if (source === '' && Object.keys(labelsOf(given.VolumeOptions?.Labels)).length > 0)
+      note(`the labels of the volume on ${target} are left out`);
+    const key = source === '' ? undefined : use('volumes', source, given);
+    const options = { nocopy: mount.isCopyDisabled, subpath: mount.subpath };
+    const volume = compact<ComposeMountVolume>(options);
+    return compact<ComposeMount>({ type: 'volume', source: key, ...base, volume });
   }
-  // A deployment would read a relative path on the user's machine, and send its files to the cluster.
-  if (type !== 'bind' || !source.startsWith('/')) {
-    note(`the ${type} mount of '${source}' on ${target} is left out`);
-    return [];
-  }
-  const options = mount.struct('BindOptions');
   const bind = compact<ComposeMountBind>({
-    propagation: options.text('Propagation'),
-    recursive: options.flag('NonRecursive') ? 'disabled' : undefined,
+    propagation: given.BindOptions?.Propagation,
+    recursive: given.BindOptions?.NonRecursive ? 'disabled' : undefined,
   });
   if (!source.endsWith('/docker.sock')) note(`${source} must exist on its nodes`);
-  return [compact<ComposeMount>({ type, source, ...base, bind })];
+  return compact<ComposeMount>({ type: 'bind', source, ...base, bind });
 }
 
-function referencesOf(
-  container: Fields,
-  type: 'Secret' | 'Config',
-  { note, use }: ServiceContext,
-): readonly ComposeFileReference[] {
-  return container.list(`${type}s`).flatMap((reference) => {
-    const name = reference.text(`${type}Name`);
-    reference.skip([`${type}ID`]);
-    if (!reference.has('File')) {
-      note(`${type.toLowerCase()} ${name} is not mounted as a file, and is left out`);
-      return [];
-    }
-    const file = reference.struct('File');
-    const idOf = (field: string): string => file.text(field).replace(/^0$/, '');
-    const mode = file.number('Mode') ?? 0;
-    return compact<ComposeFileReference>({
-      source: use(type === 'Secret' ? 'secrets' : 'configs', name),
-      target: file.text('Name') || name,
-      uid: idOf('UID'),
-      gid: idOf('GID'),
-      mode: mode === 0o444 ? undefined : `0${mode.toString(8).padStart(3, '0')}`,
-    });
+function isKept({ Type, Source = '', Target }: DockerMount, note: Note): boolean {
+  const type = Type || 'bind';
+  // A deployment would read a relative path on the user's machine, and send its files to the cluster.
+  if (type === 'bind' ? Source.startsWith('/') : /^(?:volume|cluster|tmpfs)$/.test(type))
+    return true;
+  note(`the ${type} mount of '${Source}' on ${Target} is left out`);
+  return false;
+}
+
+const referenceOf = (source: string, { name, target, uid, gid, mode = 0 }: FileReference) =>
+  compact<ComposeFileReference>({
+    source,
+    target: target || name,
+    uid: String(uid || ''),
+    gid: String(gid || ''),
+    mode: mode === 0o444 ? undefined : `0${mode.toString(8).padStart(3, '0')}`,
   });
+
+/** Without what gets a note of its own, and what goes into the file although Docker's API would refuse it. */
+function readable(spec: DockerSpec, container: DockerContainer, note: Note): DockerSpec {
+  const { LogDriver: log = {}, ...task } = spec.TaskTemplate ?? {};
+  if (!['', 'json-file', 'local'].includes(log.Name ?? ''))
+    note(`log driver ${log.Name} is left out: see 'tsctl log-drain create --help'`);
+  if (Object.keys(log.Options ?? {}).length > 0)
+    note('Spec.TaskTemplate.LogDriver.Options is left out');
+  const { Mounts = [], Configs = [], Healthcheck } = container;
+  for (const { File, ConfigName } of Configs)
+    if (!File) note(`config ${ConfigName} is not mounted as a file, and is left out`);
+  const kept = {
+    ...container,
+    Healthcheck: { ...Healthcheck, Test: [] },
+    Configs: Configs.filter(({ File }) => File),
+    Mounts: Mounts.map((mount) => ({
+      ...mount,
+      BindOptions: { ...mount.BindOptions, Propagation: '', NonRecursive: false },
+      VolumeOptions: { ...mount.VolumeOptions, ...(mount.Source ? { DriverConfig: {} } : {}) },
+    })),
+  };
+  const Networks = attachmentsOf(spec);
+  return { ...spec, Networks: [], TaskTemplate: { ...task, ContainerSpec: kept, Networks } };
 }
 
-export function serviceOf(service: Fields, context: ServiceContext): ComposeService {
-  const { stack, key, note } = context;
-  const spec = service.struct('Spec');
-  const task = spec.struct('TaskTemplate');
-  const container = task.struct('ContainerSpec');
-  const log = task.struct('LogDriver');
-  if (spec.text('Name') !== `${stack}_${key}`)
+export function serviceOf(service: SwarmService, context: ServiceContext): ComposeService {
+  const { stack, key, note, use } = context;
+  const { Spec = {}, Endpoint, UpdateStatus } = service;
+  const given = Spec.TaskTemplate?.ContainerSpec ?? {};
+  const Mounts = (given.Mounts ?? []).filter((mount) => isKept(mount, note));
+  const spec = supportedSpec(readable(Spec, { ...given, Mounts }, note), note);
+  const task = spec.task ?? TaskSpec.create();
+  const [{ mounts, secrets, configs } = ContainerSpec.create()] = task.containers;
+  for (const path of service.unknown) note(`${path} is left out`);
+  if (spec.name !== `${stack}_${key}`)
     note(
       `its name becomes ${stack}_${key}, also in templates; the old one stays an alias on its networks`,
     );
-  if (/^(?:updating|paused|rollback_(?:started|paused))$/.test(updateState(service)))
+  if (/^(?:updating|paused|rollback_(?:started|paused))$/.test(UpdateStatus?.State ?? ''))
     note('its last update has not finished: the file has the spec that Swarm was moving to');
-  if (!['', 'json-file', 'local'].includes(log.text('Name')))
-    note(`log driver ${log.text('Name')} is left out: see 'tsctl log-drain create --help'`);
-  task.skip(['ForceUpdate', 'Runtime']);
   return {
-    ...containerOf(container, note),
-    ...networksOf(spec, context),
+    ...containerOf(task, given, note),
+    ...networksOf(spec.name, task, context),
     ...compact<ComposeService>({
-      volumes: container.list('Mounts').flatMap((mount) => mountsOf(mount, context)),
-      secrets: referencesOf(container, 'Secret', context),
-      configs: referencesOf(container, 'Config', context),
+      volumes: mounts.map((mount, at) => mountOf(mount, Mounts[at] ?? {}, context)),
+      secrets: secrets.map((one) => referenceOf(use('secrets', one.name), one)),
+      configs: configs.map((one) => referenceOf(use('configs', one.name), one)),
     }),
-    ...deploymentOf(service, note),
+    ...deploymentOf(spec, (Endpoint?.Ports ?? []).map(portOf), note),
   };
 }
-
-const updateState = (service: Fields): string => service.struct('UpdateStatus').text('State');

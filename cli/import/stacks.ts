@@ -1,12 +1,12 @@
 /** Divides a Swarm into Compose projects, and decides which of them declares each network, volume, secret and config. */
+import type { DockerMount, DockerSpec } from '#gateway/docker/specs/index';
 import type { ComposeProject, ComposeService, ComposeVolume } from '#spec/compose/index';
+import { stackLabel } from '#spec/stack-label';
 import { fileOf, networkOf, volumeOf } from './declarations.ts';
-import { isGlobal } from './deploy.ts';
-import type { Fields } from './fields.ts';
 import { serviceOf } from './service.ts';
 import type { Kind } from './service.ts';
-import type { Swarm } from './swarm.ts';
-import { compact, Names, quoted, stackOf, withoutPrefix } from './values.ts';
+import type { Swarm, SwarmFile, SwarmService } from './swarm.ts';
+import { compact, Names, quoted, withoutPrefix } from './values.ts';
 import type { Note } from './values.ts';
 
 export interface ImportedStack {
@@ -67,11 +67,11 @@ class Stack {
 
 interface Use {
   readonly stack: Stack;
-  readonly spec: Fields;
-  readonly mount: Fields | undefined;
+  readonly spec: DockerSpec;
+  readonly mount: DockerMount | undefined;
 }
 
-const nameOf = (object: Fields): string => object.struct('Spec').text('Name');
+const nameOf = ({ Spec }: SwarmService | SwarmFile): string => Spec?.Name ?? '';
 
 class Import {
   readonly tasks: Tasks = { secrets: [], volumes: [], nodes: [], differences: [], unused: [] };
@@ -86,7 +86,7 @@ class Import {
     this.#swarm = swarm;
     const names = new Names();
     const specs = swarm.services.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
-    const groups = Map.groupBy(specs, (service) => stackOf(service.struct('Spec')) ?? '');
+    const groups = Map.groupBy(specs, ({ Spec }) => Spec?.Labels?.[stackLabel] ?? '');
     // Real stacks get their names first.
     for (const [name, services] of groups) if (name !== '') this.#add(names.take(name), services);
     if (groups.has('')) this.#add(names.take('standalone'), groups.get('') ?? []);
@@ -97,9 +97,6 @@ class Import {
       for (const [name, uses] of this.#uses[kind]) this.#declareFile(kind, name, uses);
     if (kinds.some((kind) => this.#shared.declared[kind].size > 0))
       this.stacks.unshift(this.#shared);
-    for (const service of specs)
-      for (const path of service.struct('Spec').unread())
-        this.#noteOn('service', nameOf(service))(`${path} is left out`);
     this.#listUnused();
     this.#listNodes();
   }
@@ -108,21 +105,22 @@ class Import {
     return (text) => void this.tasks.differences.push(`${type} ${name}: ${text}`);
   }
 
-  #add(name: string, services: readonly Fields[]): void {
+  #add(name: string, services: readonly SwarmService[]): void {
     const stack = new Stack(name);
     const keys = new Names();
     const networkName = (id: string): string =>
-      this.#swarm.networks.find((one) => one.text('Id') === id)?.text('Name') ?? id;
+      this.#swarm.networks.find(({ Id }) => Id === id)?.Name ?? id;
     // Services that can keep their names get their keys first.
-    const isKept = (service: Fields): number => Number(nameOf(service).startsWith(`${name}_`));
+    const isKept = (service: SwarmService): number =>
+      Number(nameOf(service).startsWith(`${name}_`));
     for (const service of services.toSorted((a, b) => isKept(b) - isKept(a))) {
-      const spec = service.struct('Spec');
+      const { Spec: spec = {} } = service;
       const note = this.#noteOn('service', nameOf(service));
-      if (!spec.struct('TaskTemplate').has('ContainerSpec')) {
+      if (spec.TaskTemplate?.ContainerSpec === undefined) {
         note('it runs no container, and is left out');
         continue;
       }
-      const use = (kind: Kind, used: string, mount?: Fields): string => {
+      const use = (kind: Kind, used: string, mount?: DockerMount): string => {
         const uses = this.#uses[kind];
         uses.set(used, [...(uses.get(used) ?? []), { stack, spec, mount }]);
         return stack.keyOf(kind, used);
@@ -142,13 +140,12 @@ class Import {
   }
 
   #declareNetwork(name: string, uses: readonly Use[]): void {
-    const network = this.#swarm.networks.find(
-      (one) => one.text('Name') === name && one.text('Scope') === 'swarm',
-    );
+    const network = this.#swarm.networks.find((one) => one.Name === name && one.Scope === 'swarm');
     const note = this.#noteOn('network', name);
     if (network === undefined) note('it is not in the Swarm, and is created for its service');
     // On its own networks a stack's services get their keys as aliases, which others did not have.
-    const isOwn = (user: Stack): boolean => network === undefined || stackOf(network) === user.name;
+    const isOwn = (user: Stack): boolean =>
+      network === undefined || network.Labels?.[stackLabel] === user.name;
     const owner = this.#place('networks', name, uses, isOwn);
     owner.declare('networks', name, network === undefined ? { name } : networkOf(network, note));
   }
@@ -161,14 +158,15 @@ class Import {
     if (new Set(detailed.map((one) => JSON.stringify(one))).size > 1)
       note('its mounts describe it differently: check its options');
     const isStoredElsewhere = volume.driver !== undefined || volume.driver_opts !== undefined;
-    const globals = isStoredElsewhere ? [] : uses.filter(({ spec }) => isGlobal(spec));
+    const isGlobal = ({ spec }: Use) => spec.Mode?.Global ?? spec.Mode?.GlobalJob;
+    const globals = isStoredElsewhere ? [] : uses.filter(isGlobal);
     const isTemplate = name.includes('{{');
     const owner = this.#place('volumes', name, uses, () => true);
     // Tasks create these, so no stack owns them.
     const creators = (isTemplate ? uses : globals).map(({ stack }) => stack);
     for (const stack of creators.length > 0 ? creators : [owner])
       stack.declare('volumes', name, volume);
-    const users = [...new Set(uses.map(({ spec }) => spec.text('Name')))].join(', ');
+    const users = [...new Set(uses.map(({ spec }) => spec.Name))].join(', ');
     const what = isStoredElsewhere
       ? 'the nodes must reach the storage that its driver or options name'
       : isTemplate
@@ -177,29 +175,28 @@ class Import {
           ? 'each node has its own, which starts empty'
           : `\`tsctl volume restore ${quoted(name)} ${quoted(`${name}.tar`)}\``;
     this.tasks.volumes.push(`${name}, used by ${users}: ${what}`);
-    const replicas = uses.map(({ spec }) => spec.struct('Mode').struct('Replicated'));
-    const count = replicas.reduce((sum, mode) => sum + (mode.number('Replicas') ?? 0), 0);
+    const count = uses.reduce((sum, { spec }) => sum + (spec.Mode?.Replicated?.Replicas ?? 0), 0);
     if (count > 1 && !isStoredElsewhere && creators.length === 0)
       note('Swarm had one on each node; now there is one, and all its tasks run on that node');
   }
 
   #declareFile(kind: 'secrets' | 'configs', name: string, uses: readonly Use[]): void {
-    const spec = this.#swarm[kind].find((one) => nameOf(one) === name)?.struct('Spec');
+    const file = this.#swarm[kind].find((one) => nameOf(one) === name);
     const note = this.#noteOn(kind.slice(0, -1), name);
     const owner = this.#place(kind, name, uses, () => true);
-    if (spec === undefined) return note('it was not found: create it before the deployment');
+    if (file === undefined) return note('it was not found: create it before the deployment');
     const path = `${kind}/${owner.keyOf(kind, name)}`;
-    if (kind === 'configs') owner.files.set(path, Buffer.from(spec.text('Data'), 'base64'));
+    if (kind === 'configs') owner.files.set(path, Buffer.from(file.Spec?.Data ?? '', 'base64'));
     else this.tasks.secrets.push(`${name}: \`${owner.name}/${path}\``);
-    owner.declare(kind, name, fileOf(spec, `./${path}`, note));
+    owner.declare(kind, name, fileOf(file, `./${path}`, note));
   }
 
   #listUnused(): void {
     const { networks, secrets, configs } = this.#swarm;
     const names = {
       networks: networks
-        .filter((one) => one.text('Scope') === 'swarm' && !one.flag('Ingress'))
-        .map((one) => one.text('Name'))
+        .filter(({ Scope, Ingress }) => Scope === 'swarm' && !Ingress)
+        .map(({ Name = '' }) => Name)
         .filter((name) => name !== 'host' && name !== 'bridge'),
       secrets: secrets.map(nameOf),
       configs: configs.map(nameOf),
@@ -211,10 +208,10 @@ class Import {
 
   #listNodes(): void {
     for (const node of this.#swarm.nodes) {
-      const flags = Object.entries(node.struct('Spec').map('Labels')).map(
+      const flags = Object.entries(node.Spec?.Labels ?? {}).map(
         ([key, value]) => `--label-add ${quoted(`${key}=${value}`)}`,
       );
-      const name = quoted(node.struct('Description').text('Hostname'));
+      const name = quoted(node.Description?.Hostname ?? '');
       if (flags.length > 0)
         this.tasks.nodes.push(`\`tsctl node update ${flags.join(' ')} ${name}\``);
     }

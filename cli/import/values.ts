@@ -1,7 +1,6 @@
 /** Docker's values as Compose files write them. */
 import type { TextMap } from '#spec/compose/index';
 import { stackLabel } from '#spec/stack-label';
-import type { Fields } from './fields.ts';
 
 /** Records something about the current object that needs a person. It must not contain values that may be secret. */
 export type Note = (text: string) => void;
@@ -21,22 +20,19 @@ function inLargestUnit(count: number, units: Readonly<Record<string, number>>): 
   return `${count / size}${unit}`;
 }
 
-export const durationOf = (ns: number): string =>
-  ns === 0 ? '0s' : inLargestUnit(ns, { h: 36e11, m: 6e10, s: 1e9, ms: 1e6, ns: 1 });
+export const durationOf = (ms: number): string =>
+  ms === 0 ? '0s' : inLargestUnit(ms, { h: 36e5, m: 6e4, s: 1e3, ms: 1 });
 
 /** Undefined for 0, which selects the default. */
-export const durationIn = (fields: Fields, name: string): string | undefined =>
-  fields.number(name) ? durationOf(fields.number(name) ?? 0) : undefined;
+export const givenDuration = (ms = 0): string | undefined => (ms ? durationOf(ms) : undefined);
 
 export const bytesOf = (count: number | undefined): string | undefined =>
   count ? inLargestUnit(count, { g: 1 << 30, m: 1 << 20, k: 1 << 10 }) : undefined;
 
-export const stackOf = (fields: Fields): string | undefined => fields.map('Labels')[stackLabel];
-
 /** Without those that a deployment sets. */
-export const labelsOf = (fields: Fields): TextMap =>
+export const labelsOf = (labels: TextMap = {}): TextMap =>
   Object.fromEntries(
-    Object.entries(fields.map('Labels')).filter(
+    Object.entries(labels).filter(
       ([name]) => name !== stackLabel && name !== 'com.docker.stack.image',
     ),
   );

@@ -2,10 +2,9 @@
 import { ContainerSpec, FileReference, HealthCheck, HealthCommand, Mount } from '#proto';
 import { SecurityOptions, Ulimit } from '#proto';
 import { cleanSubpath } from '#spec/service/syntax/mount';
-import { badRequest } from '../http/errors.ts';
 import { isZero } from '../http/schema.ts';
 import { mountKinds, msOf } from './names.ts';
-import { refuse, unsupportedField } from './refuse.ts';
+import { RefusedField, invalidField, refuse, unsupportedField } from './refuse.ts';
 import type { DockerContainer, DockerFile, DockerMount } from './schema.ts';
 
 const at = 'TaskTemplate.ContainerSpec';
@@ -55,7 +54,10 @@ function mountOf(mount: DockerMount): Mount {
   ] as const;
   for (const [field, types] of optionsOfTypes)
     if (!isZero(mount[field]) && !types.some((one) => one === type))
-      throw badRequest(`${at}.Mounts.${field} cannot be used with the type ${type}: leave it out`);
+      throw new RefusedField(
+        `${at}.Mounts.${field}`,
+        `${at}.Mounts.${field} cannot be used with the type ${type}: leave it out`,
+      );
   return Mount.create({
     kind: mountKinds[type as keyof typeof mountKinds],
     source: mount.Source ?? '',
@@ -80,7 +82,7 @@ function fileOf(field: string, file: DockerFile | undefined, id = '', name = '')
     return FileReference.create({ source: id || name, name, env: file.Name.slice('env:'.length) });
   const owner = (key: 'UID' | 'GID'): number => {
     if (/^\d{0,10}$/.test(file[key] ?? '')) return Number(file[key] ?? '');
-    throw badRequest(`invalid value for ${at}.${field}.File.${key}: expected a number`);
+    throw invalidField(`${at}.${field}.File.${key}`, 'expected a number');
   };
   return FileReference.create({
     source: id || name,
@@ -97,8 +99,9 @@ function testOf([kind, ...args]: readonly string[]): HealthCheck['test'] {
   if (kind === 'NONE' && args.length === 0) return { kind: 'isDisabled', isDisabled: true };
   if (kind === 'CMD' || (kind === 'CMD-SHELL' && args.length === 1))
     return { kind: 'command', command: HealthCommand.create({ args, isShell: kind !== 'CMD' }) };
-  throw badRequest(
-    `invalid value for ${at}.Healthcheck.Test: use ["CMD", PROGRAM, ARG...], ["CMD-SHELL", LINE] or ["NONE"]`,
+  throw invalidField(
+    `${at}.Healthcheck.Test`,
+    'use ["CMD", PROGRAM, ARG...], ["CMD-SHELL", LINE] or ["NONE"]',
   );
 }
 
@@ -130,6 +133,7 @@ function securityOf(given: DockerContainer['Privileges'] = {}): SecurityOptions 
     `${field}.Seccomp.Profile`,
     Seccomp.Mode === 'custom' || Seccomp.Profile,
     'use the mode default or unconfined',
+    `${field}.Seccomp`,
   );
   return unlessZero(
     SecurityOptions.create({

@@ -3,11 +3,10 @@ import { DnsConfig, EndpointSpec, JobConfig, NetworkAttachmentConfig, Placement 
 import { PortConfig, ResourceRequirements, Resources, RestartPolicy } from '#proto';
 import { ServiceSpec, TaskSpec, UpdateConfig } from '#proto';
 import { limits, normaliseSpec } from '#spec/validation';
-import { badRequest } from '../http/errors.ts';
 import { containerFromDocker, unlessZero } from './container-from-docker.ts';
 import * as names from './names.ts';
 import { msOf } from './names.ts';
-import { refuse, unsupportedField } from './refuse.ts';
+import { invalidField, refuse, unsupportedField } from './refuse.ts';
 import { isSame } from './is-same.ts';
 import type { DockerPort, DockerSpec, DockerTask, DockerUpdate } from './schema.ts';
 
@@ -16,7 +15,7 @@ const hostsOf = (lines: readonly string[] = []): readonly string[] =>
   lines.flatMap((line) => {
     const [address = '', ...hosts] = line.trim().split(/\s+/);
     if (hosts.length > 0) return hosts.map((host) => `${host}:${address}`);
-    throw badRequest('invalid value for TaskTemplate.ContainerSpec.Hosts: use "ADDRESS NAME"');
+    throw invalidField('TaskTemplate.ContainerSpec.Hosts', 'use "ADDRESS NAME"');
   });
 
 function resourcesOf(given: DockerTask['Resources'] = {}): ResourceRequirements | undefined {
@@ -26,7 +25,7 @@ function resourcesOf(given: DockerTask['Resources'] = {}): ResourceRequirements 
   for (const one of Reservations.GenericResources ?? []) {
     refuse(`${field}.NamedResourceSpec`, one.NamedResourceSpec, 'use DiscreteResourceSpec');
     const { Kind = '', Value = 0 } = one.DiscreteResourceSpec ?? {};
-    if (generic.has(Kind)) throw badRequest(`invalid value for ${field}: give each kind once`);
+    if (generic.has(Kind)) throw invalidField(field, 'give each kind once');
     generic.set(Kind, Value);
   }
   const amounts = ({ NanoCPUs = 0, MemoryBytes = 0, Pids = 0 }: typeof Limits): Resources =>
@@ -128,7 +127,7 @@ function taskOf(given: DockerTask): TaskSpec {
 function modeOf(given: DockerSpec['Mode'] = {}): ServiceSpec['mode'] {
   const { Replicated, Global, ReplicatedJob, GlobalJob } = given;
   if ([Replicated, Global, ReplicatedJob, GlobalJob].filter(Boolean).length > 1)
-    throw badRequest('invalid value for Mode: must specify only one service mode');
+    throw invalidField('Mode', 'must specify only one service mode');
   if (Global !== undefined) return { kind: 'global', global: {} };
   if (GlobalJob !== undefined) return { kind: 'globalJob', globalJob: {} };
   if (ReplicatedJob === undefined)
@@ -138,6 +137,7 @@ function modeOf(given: DockerSpec['Mode'] = {}): ServiceSpec['mode'] {
     throw unsupportedField(
       'Mode.ReplicatedJob.MaxConcurrent 0',
       'use TotalCompletions 0 to run nothing',
+      'Mode.ReplicatedJob.MaxConcurrent',
     );
   const replicatedJob = { maxConcurrent: MaxConcurrent, completions: TotalCompletions };
   return { kind: 'replicatedJob', replicatedJob };
@@ -153,7 +153,7 @@ export const updateFromDocker = (given: DockerUpdate): UpdateConfig =>
     order: names.orders[given.Order || 'stop-first'],
   });
 
-const portOf = (given: DockerPort): PortConfig =>
+export const portOf = (given: DockerPort): PortConfig =>
   PortConfig.create({
     name: given.Name ?? '',
     protocol: names.protocols[given.Protocol || 'tcp'],

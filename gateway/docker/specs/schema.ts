@@ -147,7 +147,7 @@ const update = struct({
   Order: choice('stop-first', 'start-first'),
 });
 
-const port = struct({
+export const port = struct({
   Name: text,
   Protocol: choice('tcp', 'udp', 'sctp'),
   TargetPort: uint32,

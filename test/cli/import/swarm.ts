@@ -229,6 +229,33 @@ test('unknown fields are listed, and unsupported storage is not replaced', async
   await t.throwsAsync(stack('shop'), { message: /rexray/ });
 });
 
+test("what Docker's API refuses is listed, and the rest of the service is imported", async (t) => {
+  const ContainerSpec = {
+    Image: 'a:1',
+    Isolation: 'hyperv',
+    Hosts: ['192.0.2.1'],
+    OomScoreAdj: 5_000,
+    Privileges: { NoNewPrivileges: true, Seccomp: { Mode: 'custom', Profile: 'e30=' } },
+    Mounts: [{ Source: '/srv', Target: '/srv', BindOptions: { CreateMountpoint: true } }],
+    Configs: [{ ConfigName: 'banner', Runtime: {} }],
+  };
+  const GenericResources = [
+    { NamedResourceSpec: { Kind: 'gpu', Value: 'a' } },
+    { DiscreteResourceSpec: { Kind: 'ssd', Value: 2 } },
+  ];
+  const Resources = { SwapBytes: 1, Reservations: { GenericResources } };
+  const Spec = { Name: 'odd', TaskTemplate: { ContainerSpec, Resources } };
+  const { todo, stack } = await imported(t, { ...recorded, '/services': [{ Spec }] });
+  t.deepEqual(todo.match(/\w+(?<!and)(?= is left out$)/gm)?.toSorted(), [
+    ...['CreateMountpoint', 'Hosts', 'Isolation', 'NamedResourceSpec', 'OomScoreAdj'],
+    ...['Seccomp', 'SwapBytes'],
+  ]);
+  t.like(serviceIn(await stack('standalone'), 'standalone_odd')?.task, {
+    resources: { reservations: { generic: { ssd: 2 } } },
+    containers: [{ security: { noNewPrivileges: true }, mounts: [{ source: '/srv' }] }],
+  });
+});
+
 test('files are private, and names from the Swarm stay inside the directory', async (t) => {
   const { folder, todo, stack } = await imported(
     t,
