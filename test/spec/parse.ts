@@ -120,13 +120,22 @@ test('the short form of --publish can have an address, ranges and a protocol', (
   t.is(parsePorts('-p', '53:53/udp')[0]?.protocol, Protocol.UDP);
 });
 
+test('--publish takes the short forms that Compose files take', (t) => {
+  const shape = (text: string): readonly string[] =>
+    parsePorts('-p', text).map((one) => `${one.hostIp}|${one.publishedPort}|${one.targetPort}`);
+  t.is(parsePorts('-p', '53:53/UDP')[0]?.protocol, Protocol.UDP);
+  t.deepEqual(shape('0:80'), ['|0|80']);
+  t.deepEqual(shape('::1:8080:80'), ['::1|8080|80']);
+  t.deepEqual(shape('8080-8081:80'), ['|8080|80', '|8081|80']);
+});
+
 test('an invalid --publish is an error with the reason', (t) => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['8080:', /use PUBLISHED:TARGET/],
-    ['70000:80', /port '70000' must be 1 to 65535/],
-    ['8080-8081:80', /the two ranges have different lengths/],
-    ['8081-8080:81-80', /is reversed/],
-    ['8080:80/icmp', /use one of tcp, udp, sctp/],
+    ['70000:80', /^--publish '70000:80': '70000' is not a port/],
+    ['8080-8082:80-81', /the two ranges have different lengths/],
+    ['8081-8080:81-80', /ends before it starts/],
+    ['8080:80/icmp', /use tcp, udp or sctp/],
     ['mode=host,published=8080', /target is missing/],
     ['mode=all,target=80', /use one of ingress, host/],
     ['target=80,colour=red', /unknown field 'colour'/],

@@ -5,6 +5,7 @@ import { EndpointSpec, PortConfig, PublishMode, ResourceRequirements } from '#pr
 import { SecurityOptions, TaskSpec, terminalLabel } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { stackLabel } from '#spec/stack-label';
+import { volumeForm } from '#spec/scalars/volumes';
 import { badRequest, unsupported } from '../http/errors.ts';
 import { isZero, parseWith } from '../http/schema.ts';
 import { unlessZero } from '../specs/container-from-docker.ts';
@@ -37,23 +38,17 @@ function refuseFields({ HostConfig: host = {}, ...given }: CreateBody): void {
   );
 }
 
-/** SOURCE:TARGET[:OPTIONS], or TARGET. */
 function bindMount(text: string): object {
-  const [first = '', second, options = '', ...rest] = text.split(':');
-  if (rest.length > 0) throw badRequest(`invalid volume specification: '${text}'`);
-  if (second === undefined) return { Type: 'volume', Target: first };
-  const words = options.split(',').filter(Boolean);
+  const form = volumeForm(text);
+  if (form === undefined) throw badRequest(`invalid volume specification: '${text}'`);
+  const { source: Source, target: Target, readOnly: ReadOnly, noCopy: NoCopy } = form;
+  if (Source === undefined) return { Type: 'volume', Target };
   // Containers get no SELinux labels, and the others have no effect on Linux.
-  const known = /^(?:ro|rw|nocopy|z|Z|rprivate|cached|delegated|consistent)$/;
-  const other = words.find((word) => !known.test(word));
+  const known = /^(?:|ro|rw|nocopy|z|Z|rprivate|cached|delegated|consistent)$/;
+  const other = form.options.find((word) => !known.test(word));
   refuse(`the volume option ${other}`, other, 'use ro, rw or nocopy');
-  return {
-    Type: first.startsWith('/') ? 'bind' : 'volume',
-    Source: first,
-    Target: second,
-    ReadOnly: words.includes('ro'),
-    VolumeOptions: { NoCopy: words.includes('nocopy') },
-  };
+  const Type = Source.startsWith('/') ? 'bind' : 'volume';
+  return { Type, Source, Target, ReadOnly, VolumeOptions: { NoCopy } };
 }
 
 function tmpfsMount([Target, options]: readonly [string, string]): object {
@@ -207,7 +202,9 @@ function restartsOf({ RestartPolicy: given = {}, AutoRemove }: HostConfig) {
 
 /** Unlike `--mount`, `-v` creates a directory that is missing on the host. */
 function createdBindsOf({ Binds = [] }: HostConfig): readonly string[] {
-  return Binds.filter((text) => text.startsWith('/')).flatMap((text) => text.split(':')[1] ?? []);
+  return Binds.filter((text) => text.startsWith('/')).flatMap(
+    (text) => (text.includes(':') && volumeForm(text)?.target) || [],
+  );
 }
 
 /** `common`: from `asService`. */

@@ -1,6 +1,7 @@
 /** The mounts of a container, each in the field of Docker in which its client has asked for it. Pure. */
 import { MountKind } from '#proto';
 import type { Mount } from '#proto';
+import { volumeForm } from '#spec/scalars/volumes';
 import { mountKinds, nameIn } from '../specs/names.ts';
 import type { DockerMount } from '../specs/schema.ts';
 import { mountJson } from '../specs/to-docker.ts';
@@ -28,9 +29,9 @@ function spellingOf(mount: Mount, { HostConfig: host = {}, Volumes = {} }: Creat
   const isFrom = (source: string | undefined): boolean =>
     source ? source === mount.source : mount.kind !== MountKind.BIND;
   for (const line of host.Binds ?? []) {
-    const [source, target, options = ''] = line.includes(':') ? line.split(':') : ['', line];
-    if (isAt(target) && isFrom(source) && options.split(',').includes('ro') === mount.isReadOnly)
-      return { mount, field: 'Binds', line, options };
+    const form = volumeForm(line);
+    if (isAt(form?.target) && isFrom(form?.source) && form?.readOnly === mount.isReadOnly)
+      return { mount, field: 'Binds', line, options: form.options.join() };
   }
   const given = (host.Mounts as (DockerMount | null)[] | undefined)?.find(
     (one) =>

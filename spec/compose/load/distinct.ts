@@ -1,10 +1,10 @@
 /** Deduplicates lists: a later item replaces the earlier one and takes its position. */
 import { UsageError } from '#lib';
 import type { ComposeNode } from '../node.ts';
-import { parseDevice } from '../syntax/devices.ts';
-import { parsePorts } from '../syntax/ports.ts';
-import type { PortForm } from '../syntax/ports.ts';
-import { parseVolume } from '../syntax/volumes.ts';
+import { parseDevice } from '../../scalars/devices.ts';
+import { parsePorts } from '../../scalars/ports.ts';
+import type { PortForm } from '../../scalars/ports.ts';
+import { parseVolume } from '../../scalars/volumes.ts';
 import { changed, rulesOf } from './attribute-rules.ts';
 import type { Change } from './attribute-rules.ts';
 import { entriesOf, textNode, textOf } from './nodes.ts';

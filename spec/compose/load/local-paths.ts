@@ -3,7 +3,7 @@ import { normalize, pathsOf } from '../../paths.ts';
 import type { Paths } from '../../paths.ts';
 import type { ComposeNode, ScalarNode } from '../node.ts';
 import { parsedAt } from '../problem.ts';
-import { parseVolume } from '../syntax/volumes.ts';
+import { parseVolume } from '../../scalars/volumes.ts';
 import { changed, rulesOf } from './attribute-rules.ts';
 import type { Change } from './attribute-rules.ts';
 import { listNode, mapNode, textNode, textOf } from './nodes.ts';

@@ -12,10 +12,10 @@ import type {
 import type { ComposeNode } from '../node.ts';
 import { parsedAt } from '../problem.ts';
 import { splitCommand } from '../syntax/command-words.ts';
-import { parseDevice } from '../syntax/devices.ts';
+import { parseDevice } from '../../scalars/devices.ts';
 import { parseExtraHost, parseHostAddress } from '../syntax/extra-hosts.ts';
-import { parsePorts } from '../syntax/ports.ts';
-import { parseVolume } from '../syntax/volumes.ts';
+import { parsePorts } from '../../scalars/ports.ts';
+import { parseVolume } from '../../scalars/volumes.ts';
 import { list, named, textMap, texts, words } from './collections.ts';
 import { eitherForm, isNull, mapped, required, structure, withDefault } from './form.ts';
 import type { Form, Spot } from './form.ts';

@@ -4,6 +4,7 @@ import type { Ulimit } from '#proto';
 import { UsageError } from '#lib';
 import { oomScoreMax } from '../../limits.ts';
 import { parseBytes } from '../../scalars/bytes.ts';
+import { splitDevice } from '../../scalars/devices.ts';
 import { parseInteger } from '../../scalars/integer.ts';
 import { parseSecurityOption } from '../syntax/security-option.ts';
 import { containerOf, editContainer, editTask } from '../edit.ts';
@@ -77,10 +78,7 @@ function parseUlimit(flag: string, text: string): Ulimit {
 
 /** "/dev/fuse", "/dev/sda:/dev/disk:r", "/dev/sda:r". */
 function parseDevice(flag: string, text: string): DeviceMapping {
-  const [source = '', ...rest] = text.split(':');
-  const access = /^[rwm]+$/.test(rest.at(-1) ?? '') ? (rest.pop() ?? '') : '';
-  const [target = '', ...more] = rest;
-  if (source.startsWith('/') && more.length === 0) return { source, target, access };
+  if (text.startsWith('/')) return splitDevice(text, flag);
   throw new UsageError(
     `${flag} '${text}': use /dev/PATH[:PATH-IN-CONTAINER][:rwm], e.g. /dev/fuse`,
   );

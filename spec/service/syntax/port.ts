@@ -2,6 +2,7 @@ import { PortConfig, Protocol, PublishMode } from '#proto';
 import { UsageError } from '#lib';
 import { parseFields } from '../../scalars/key-value.ts';
 import { parseChoice } from '../../scalars/choice.ts';
+import { parsePorts as parseForms } from '../../scalars/ports.ts';
 
 const protocols = { tcp: Protocol.TCP, udp: Protocol.UDP, sctp: Protocol.SCTP };
 const modes = { ingress: PublishMode.INGRESS, host: PublishMode.HOST };
@@ -35,42 +36,18 @@ function parseLong(flag: string, text: string): PortConfig {
   return port;
 }
 
-const shortForm =
-  /^(?:(?:(\d+\.\d+\.\d+\.\d+|\[[0-9a-fA-F:.]+\]):)?(\d+(?:-\d+)?)?:)?(\d+(?:-\d+)?)(?:\/([a-z]+))?$/;
-
-function parseShort(flag: string, text: string): PortConfig[] {
-  const match = shortForm.exec(text);
-  if (match === null)
-    throw new UsageError(
-      `${flag} '${text}': use PUBLISHED:TARGET, ` +
-        `or mode=host,published=8080,target=80,protocol=tcp`,
+/** As in `docker service create`, a single target is published on every port of a range. */
+const parseShort = (flag: string, text: string): PortConfig[] =>
+  parseForms(text, flag).flatMap(({ target, published = '0', protocol, hostIp = '' }) => {
+    const [first = 0, last = first] = published.split('-').map(Number);
+    const port = { targetPort: target, protocol: protocols[protocol], hostIp };
+    return Array.from({ length: last - first + 1 }, (_, at) =>
+      PortConfig.create({ ...port, publishedPort: first + at }),
     );
-  const [, ip = '', publishedText, targetText = '', protocolText = 'tcp'] = match;
-  const targets = portRange(flag, text, targetText);
-  const published = publishedText === undefined ? [] : portRange(flag, text, publishedText);
-  if (published.length > 0 && published.length !== targets.length)
-    throw new UsageError(`${flag} '${text}': the two ranges have different lengths`);
-  const protocol = parseChoice(`${flag} '${text}' protocol`, protocolText, protocols);
-  return targets.map((targetPort, index) =>
-    PortConfig.create({
-      targetPort,
-      publishedPort: published[index] ?? 0,
-      protocol,
-      hostIp: ip.replace(/^\[|\]$/g, ''),
-    }),
-  );
-}
+  });
 
 function portNumber(flag: string, text: string, digits: string): number {
   const port = /^\d{1,5}$/.test(digits) ? Number(digits) : 0;
   if (port >= 1 && port <= 65_535) return port;
   throw new UsageError(`${flag} '${text}': port '${digits}' must be 1 to 65535`);
-}
-
-function portRange(flag: string, text: string, range: string): number[] {
-  const [low = '', high = low] = range.split('-');
-  const first = portNumber(flag, text, low);
-  const last = portNumber(flag, text, high);
-  if (last < first) throw new UsageError(`${flag} '${text}': range ${range} is reversed`);
-  return Array.from({ length: last - first + 1 }, (_, step) => first + step);
 }

@@ -2,14 +2,14 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { UsageError } from '#lib';
 import { splitCommand } from '#spec/compose/syntax/command-words';
-import { parseDevice } from '#spec/compose/syntax/devices';
+import { parseDevice } from '#spec/scalars/devices';
 import { parseByteSize, parseDuration } from '#spec/compose/syntax/durations';
 import { parseExtraHost } from '#spec/compose/syntax/extra-hosts';
 import { parseFileMode } from '#spec/compose/syntax/file-modes';
-import { parsePorts } from '#spec/compose/syntax/ports';
-import type { PortForm } from '#spec/compose/syntax/ports';
-import { parseVolume } from '#spec/compose/syntax/volumes';
-import type { VolumeForm } from '#spec/compose/syntax/volumes';
+import { parsePorts } from '#spec/scalars/ports';
+import type { PortForm } from '#spec/scalars/ports';
+import { parseVolume } from '#spec/scalars/volumes';
+import type { VolumeForm } from '#spec/scalars/volumes';
 import { goDuration } from '#spec/units';
 
 function refuses(
@@ -100,6 +100,7 @@ test('devices: paths, permissions and CDI names', (t) => {
     '/dev/a:/dev/b': '/dev/a /dev/b rwm',
     '/dev/a:/dev/b:r': '/dev/a /dev/b r',
     '/dev/a:rw': '/dev/a /dev/a rw',
+    '/dev/a::r': '/dev/a /dev/a r',
     'nvidia.com/gpu=all': 'nvidia.com/gpu=all nvidia.com/gpu=all rwm',
   };
   for (const [text, expected] of Object.entries(cases))

@@ -1,4 +1,4 @@
-/** The short form of `volumes`: `[SOURCE:]TARGET[:OPTIONS]`. */
+/** A mount in Docker's short form, for Compose files and Docker's API: `[SOURCE:]TARGET[:OPTIONS]`. */
 import { UsageError } from '#lib';
 
 export interface VolumeForm {
@@ -12,6 +12,8 @@ export interface VolumeForm {
   readonly noCopy: boolean;
   readonly propagation: string | undefined;
   readonly selinux: 'z' | 'Z' | undefined;
+  /** All of them, as written. */
+  readonly options: readonly string[];
   /** Unrecognised options, which are ignored with a warning. */
   readonly unknownOptions: readonly string[];
 }
@@ -37,18 +39,23 @@ function sections(text: string): readonly string[] {
   return isDrive ? [`${letter}:${path}`, ...parts.slice(2)] : parts;
 }
 
-/** Throws a usage error without a location. */
+/** Sections may be empty. Undefined if there are too many. */
+export function volumeForm(text: string): VolumeForm | undefined {
+  const [source = '', target, options = '', ...rest] = sections(text);
+  if (rest.length > 0) return undefined;
+  const form = { target: target ?? source, ...optionsOf(options) };
+  if (target === undefined) return { type: 'volume', source: undefined, ...form };
+  return { type: isHostPath(source) ? 'bind' : 'volume', source, ...form };
+}
+
+/** For Compose files, where an empty section is usually a variable that is not set. Throws a usage error without a location. */
 export function parseVolume(text: string): VolumeForm {
   const fail = (cause: string): UsageError => new UsageError(`'${text}': ${cause}`);
-  const parts = sections(text);
-  if (parts.includes(''))
+  if (sections(text).includes(''))
     throw fail('empty section between colons: use SOURCE:TARGET or SOURCE:TARGET:ro');
-  if (parts.length > 3) throw fail('too many colons: use the long form with source and target');
-  const [source, target = source ?? '', options = ''] = parts;
-  const form = { target: cleanTarget(target), ...optionsOf(options) };
-  if (parts.length === 1) return { type: 'volume', source: undefined, ...form };
-  const isBind = source !== undefined && isHostPath(source);
-  return { type: isBind ? 'bind' : 'volume', source, ...form };
+  const form = volumeForm(text);
+  if (form === undefined) throw fail('too many colons: use the long form with source and target');
+  return { ...form, target: cleanTarget(form.target) };
 }
 
 const cleanTarget = (target: string): string =>
@@ -58,6 +65,7 @@ function optionsOf(text: string): Omit<VolumeForm, 'type' | 'source' | 'target'>
   const options = text === '' ? [] : text.split(',');
   const known = ['ro', 'rw', 'nocopy', 'z', 'Z', ...propagations];
   return {
+    options,
     readOnly: options.includes('ro'),
     isWritable: options.includes('rw'),
     noCopy: options.includes('nocopy'),

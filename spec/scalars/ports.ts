@@ -1,6 +1,6 @@
-/** The short form of `ports`: `[[IP:][PUBLISHED]:]TARGET[/PROTOCOL]`. */
+/** A published port in Docker's short form, for flags and Compose files: `[[IP:][PUBLISHED]:]TARGET[/PROTOCOL]`. */
 import { UsageError, parseIpAddress } from '#lib';
-import { portMax } from '../../limits.ts';
+import { portMax } from '../limits.ts';
 
 export type PortProtocol = 'tcp' | 'udp' | 'sctp';
 
@@ -14,9 +14,10 @@ export interface PortForm {
 
 const protocols: readonly string[] = ['tcp', 'udp', 'sctp'];
 
-/** Returns one entry per target port in a range. Throws a usage error without a location. */
-export function parsePorts(text: string): readonly PortForm[] {
-  const fail = (cause: string): UsageError => new UsageError(`'${text}': ${cause}`);
+/** Returns one entry per target port in a range. `flag` is for its usage errors. */
+export function parsePorts(text: string, flag = ''): readonly PortForm[] {
+  const fail = (cause: string): UsageError =>
+    new UsageError(`${flag} '${text}': ${cause}`.trimStart());
   const range = (ports: string): readonly [first: number, last: number] => {
     const [, first = '', last = first] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(ports) ?? [];
     if (first === '' || +last > portMax)
