@@ -7,7 +7,7 @@ import { ClusterError, messageOf, withDeadline } from '#lib';
 import type { Clock, Ms } from '#lib';
 import { ConcurrencyLimiter } from '../concurrency-limiter.ts';
 
-/** docs/guides/docker.md lists them. The node's session needs some of the 1,000 connections that a manager allows it. */
+/** docs/reference/docker-api.md lists them. The node's session needs some of the 1,000 connections that a manager allows it. */
 const limits = { perTask: 64, perNode: 512 };
 /** A task that connects in a loop must not keep a manager busy with handshakes. */
 const handshakesMax = 8;

@@ -18,7 +18,7 @@ import { parseWith } from './http/schema.ts';
 import { splitVersion, versionMax } from './http/versions.ts';
 import { allRoutes } from './routes.ts';
 
-/** docs/guides/docker.md lists them. */
+/** docs/reference/docker-api.md lists them. */
 const defaultLimits = {
   headerBytes: 64 << 10,
   jsonBytes: 6_000_000,

@@ -1,6 +1,6 @@
 /**
  * The form of the support tables. They decide what happens to a field that the conversion has not read, and they are the
- * table in docs/guides/kubernetes.md. A field that is neither read nor listed is refused.
+ * table in docs/reference/kubernetes-fields.md. A field that is neither read nor listed is refused.
  */
 import type { Level } from '../compose/support.ts';
 

@@ -105,7 +105,7 @@ export async function generatedPages(): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
   for (const [page, generate] of Object.entries({
     'docs/reference/commands.md': commands,
-    'docs/guides/kubernetes.md': kubernetes,
+    'docs/reference/kubernetes-fields.md': kubernetes,
     'docs/reference/monitoring.md': monitoring,
     'docs/reference/roles.md': roles,
   })) {

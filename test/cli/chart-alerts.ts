@@ -19,9 +19,13 @@ test('alerts, dashboard and documentation name metrics that exist', (t) => {
   const used = ['alerts.yaml', 'dashboard.html']
     .map((name) => read(`charts/prometheus/files/${name}`))
     .concat(
-      ['guides/operations', 'concepts/security', 'guides/etcd', 'guides/registries'].map((page) =>
-        read(`docs/${page}.md`),
-      ),
+      [
+        'guides/operations',
+        'guides/cluster-backups',
+        'concepts/security',
+        'guides/etcd',
+        'guides/registries',
+      ].map((page) => read(`docs/${page}.md`)),
     )
     .flatMap((text) => text.match(/\btessera_[a-z]\w+/g) ?? []);
   t.true(used.length > 10);

@@ -111,8 +111,8 @@ test('the commands in messages can be typed', (t) => {
 test('the commands in the manual and the examples of --help can be typed', (t) => {
   const patterns = ['README.md', 'docs/**/*.md', 'charts/**/*.md'];
   const { count, faults } = check(patterns, (path, text) =>
-    // That page names the commands of docker.
-    commandsInPage(text, path === 'docs/guides/docker.md' ? ['stack'] : groups),
+    // Those pages name the commands of docker.
+    commandsInPage(text, /\/docker(?:-api)?\.md$/.test(path) ? ['stack'] : groups),
   );
   t.deepEqual(faults, []);
   t.true(count > 1000, `only ${count} commands were found`);

@@ -14,7 +14,7 @@ export type Observations = Record<string, unknown>;
 
 export interface Scenario {
   run(s: ScenarioRun): Promise<void>;
-  /** What Tessera shows instead, by label. Each difference is in docs/guides/docker.md. */
+  /** What Tessera shows instead, by label. Each difference is in docs/reference/docker-api.md. */
   readonly differs?: Observations;
   /** For a scenario that sees or changes the objects of others, such as a prune. */
   readonly isAlone?: boolean;
