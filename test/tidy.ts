@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { execFileSync } from 'node:child_process';
 import { dirname, join, normalize } from 'node:path';
 import test from 'ava';
+import { anchorsOf, contentsOf, linksOf, sections, withoutCodeBlocks } from '../scripts/manual.ts';
 
 const project = join(import.meta.dirname, '..');
 
@@ -270,16 +271,45 @@ test('file names are in kebab case', (t) => {
     t.regex(file, /^(?:[a-z0-9_.-]+\/)*[a-z0-9][a-z0-9.-]*\.tsx?$/, `${file} is not in kebab case`);
 });
 
-test('every documentation page has one title and no broken links', (t) => {
-  for (const file of files.filter((one) => one.endsWith('.md'))) {
-    const text = read(file).replace(/```[\s\S]*?```/g, '');
-    t.is(text.match(/^# .+$/gm)?.length, 1, `${file} needs exactly one '# Title'`);
-    for (const [, link = ''] of text.matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)) {
-      if (/^[a-z]+:/.test(link)) continue;
-      const path = join(project, dirname(file), link);
-      t.true(existsSync(path), `${file} links to ${link}, which does not exist`);
-    }
-  }
+const pages = files.filter((file) => file.endsWith('.md'));
+const anchors = new Map(pages.map((page) => [page, anchorsOf(read(page))]));
+const isBroken = (path: string, anchor: string): boolean =>
+  anchor === '' ? !existsSync(join(project, path)) : anchors.get(path)?.has(anchor) !== true;
+
+test('every documentation page has one title', (t) => {
+  const wrong = pages.filter(
+    (page) => withoutCodeBlocks(read(page)).match(/^# .+$/gm)?.length !== 1,
+  );
+  t.deepEqual(wrong, []);
+});
+
+test('links in the documentation lead to existing files and headings', (t) => {
+  const wrong = pages.flatMap((page) =>
+    linksOf(page, read(page))
+      .filter(({ path, anchor }) => isBroken(path, anchor))
+      .map(({ path, anchor }) => `${page} links to ${path}#${anchor}`),
+  );
+  t.deepEqual(wrong, []);
+});
+
+test('the pages and headings that messages and comments name exist', (t) => {
+  const mention = /(?<![\w/-])(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g;
+  const wrong = [...sources, ...files.filter((file) => file.endsWith('.proto'))].flatMap((file) =>
+    [...read(file).matchAll(mention)]
+      .filter(([, path = '', anchor = '']) => isBroken(path, anchor))
+      .map(([named]) => `${file} names ${named}`),
+  );
+  t.deepEqual(wrong, []);
+});
+
+test('every page of the manual is listed by the README.md of a section', (t) => {
+  const indexes = sections.map((section) => `docs/${section}/README.md`);
+  const listed = indexes
+    .flatMap((index) => contentsOf(index, read(index)))
+    .flatMap((group) => group.pages.map(({ path }) => path));
+  const known = new Set(['docs/README.md', ...indexes, ...listed]);
+  const unlisted = pages.filter((page) => page.startsWith('docs/') && !known.has(page));
+  t.deepEqual(unlisted, []);
 });
 
 test('source files named in the documentation exist', (t) => {
