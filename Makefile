@@ -2,7 +2,7 @@
 NODE := node_modules/.bin/node
 SHELL := /bin/sh
 
-.PHONY: help setup setup-tests setup-browser demo test test-all test-hosts check docs screenshot sim mutants bench build deb npm clean
+.PHONY: help setup setup-tests setup-browser demo test test-all test-hosts check docs site screenshot sim mutants bench build deb npm clean
 
 help: ## print this help
 	@sed -n 's/^\([a-z-]*\):.*## /  make \1\t/p' Makefile
@@ -33,8 +33,12 @@ check: ## check types, lint, shell scripts, import rules, format and dead code
 	@scripts/setup.sh check
 	@$(NODE) scripts/check.ts $(ONLY)
 
-docs: setup ## write docs/reference/commands.md and docs/reference/monitoring.md from the code
+docs: setup ## write the generated pages of docs/reference from the code
 	@$(NODE) scripts/generate-docs.ts
+
+site: setup ## build the manual as a static site with search: build/site (SITE_BASE=/PATH/ if it is served there)
+	@scripts/setup.sh site
+	@$(NODE) scripts/build-site.ts
 
 screenshot: setup-browser ## make the README's screenshot of the dashboard: docs/guides/dashboard.png
 	@$(NODE) test/_support/dashboard/screenshots.ts --as docs/guides/dashboard.png /::wait=30000

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Installs the dependencies of Tessera on Debian 12: Debian packages and the npm packages of the lock file, including the
-# pinned Node. Idempotent. Usage: setup.sh [tests|check|browser|hosts], where 'tests' adds what tests, demo and benchmarks
-# need, 'check' what 'make check' needs, 'browser' what the long tests and the benchmark of the dashboard need, and 'hosts' what 'make test-hosts' needs.
+# pinned Node. Idempotent. Usage: setup.sh [tests|check|browser|hosts|site], where 'tests' adds what tests, demo and benchmarks
+# need, 'check' what 'make check' needs, 'browser' what the long tests and the benchmark of the dashboard need, 'hosts' what 'make test-hosts' needs,
+# and 'site' the generator of 'make site'.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -137,18 +138,24 @@ else
   say "Debian packages: installed in $(($(date +%s) - started)) s"
 fi
 
-stamp=node_modules/.lock-of-this-tree
-now=$(date +%s)
-wanted=$(sha256sum <package-lock.json | cut -d' ' -f1)
-if [ "$(cat "$stamp" 2>/dev/null || :)" = "$wanted" ] && [ -x node_modules/.bin/node ]; then
-  say "npm packages: up to date"
-else
-  say "npm packages: installing"
-  npm ci --no-audit --no-fund --loglevel=error </dev/null ||
-    npm ci --no-audit --no-fund --loglevel=error </dev/null
-  echo "$wanted" >"$stamp"
-  say "npm packages: installed in $(($(date +%s) - now)) s"
-fi
+# Installs the packages of FOLDER's lock file, unless they are current and PROGRAM is among them. Usage: NAME FOLDER PROGRAM.
+npm_packages() (
+  cd "$2"
+  stamp=node_modules/.lock-of-this-tree
+  now=$(date +%s)
+  wanted=$(sha256sum <package-lock.json | cut -d' ' -f1)
+  if [ "$(cat "$stamp" 2>/dev/null || :)" = "$wanted" ] && [ -x "node_modules/.bin/$3" ]; then
+    say "$1: up to date"
+  else
+    say "$1: installing"
+    npm ci --no-audit --no-fund --loglevel=error </dev/null ||
+      npm ci --no-audit --no-fund --loglevel=error </dev/null
+    echo "$wanted" >"$stamp"
+    say "$1: installed in $(($(date +%s) - now)) s"
+  fi
+)
+npm_packages 'npm packages' . node
+[ "$mode" != site ] || npm_packages 'npm packages of the site' site rspress
 
 node_modules/.bin/node -e '
   const major = Number(process.versions.node.split(".")[0]);
