@@ -308,11 +308,9 @@ function termText({ selector, topologyKey, matchLabelKeys }: AffinityTerm): stri
 }
 
 /** The required terms to drop. The anti-affinity of another service cannot be changed here. */
-function dropAffinity({ reasons }: Refusal, { task }: RemedyTarget): readonly Remedy[] {
-  const isAnti = reasons.some((reason) => reason.includes('anti-affinity'));
-  if (reasons.some((reason) => reason.includes('existing pods'))) return [];
-  const field = isAnti ? 'antiAffinity' : 'affinity';
-  const flag = isAnti ? '--anti-affinity' : '--affinity';
+function dropAffinity({ rules: field }: Refusal, { task }: RemedyTarget): readonly Remedy[] {
+  if (field === undefined) return [];
+  const flag = field === 'antiAffinity' ? '--anti-affinity' : '--affinity';
   const rules: ServiceAffinity | undefined = task.spec?.placement?.[field];
   return (rules?.required ?? []).map((term): Remedy => {
     const text = termText(term);

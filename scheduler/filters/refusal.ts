@@ -34,6 +34,8 @@ export interface Refusal {
   /** Whether stopping other tasks on the node could help. */
   readonly isResolvable: boolean;
   readonly shortages: readonly Shortage[];
+  /** For `service-affinity`: the task's own rules that refuse the node; unset = those of another task. */
+  readonly rules?: 'affinity' | 'antiAffinity';
 }
 
 export function refusal(filter: FilterName, reason: string, isResolvable = false): Refusal {

@@ -148,9 +148,15 @@ export class TopologyRules {
       return { ...refusal('topology-spread', spreadWords, true), shortages };
     }
     if (!this.#isNear(location))
-      return refusal('service-affinity', "node(s) didn't match pod affinity rules");
+      return {
+        ...refusal('service-affinity', "node(s) didn't match pod affinity rules"),
+        rules: 'affinity',
+      };
     if (location.anti.some((domain) => domain !== undefined && domain.count > 0))
-      return refusal('service-affinity', "node(s) didn't match pod anti-affinity rules", true);
+      return {
+        ...refusal('service-affinity', "node(s) didn't match pod anti-affinity rules", true),
+        rules: 'antiAffinity',
+      };
     if (!location.isExcluded) return undefined;
     const words = "node(s) didn't satisfy existing pods anti-affinity rules";
     return refusal('service-affinity', words, true);

@@ -105,6 +105,26 @@ const cases: readonly Case[] = [
     hints: ['remove --anti-affinity app=w@node.hostname', 'add a node like a (4 cpus, 8192MiB)'],
   },
   {
+    title: 'an affinity that no task meets is dropped',
+    nodes: [nodeOf('a')],
+    task: { placement: { affinity: requiringTasks(affinityTerm('node.hostname', ['app=w'])) } },
+    hints: ['remove --affinity app=w@node.hostname'],
+  },
+  {
+    title: "the task's own rules stay when the anti-affinity of another keeps it away",
+    nodes: [nodeOf('a')],
+    existing: [
+      held('a', {
+        placement: { antiAffinity: requiringTasks(affinityTerm('node.hostname', ['app=w'])) },
+      }),
+    ],
+    task: {
+      labels: { app: 'w' },
+      placement: { antiAffinity: requiringTasks(affinityTerm('node.hostname', ['app=x'])) },
+    },
+    hints: ['add a node like a (4 cpus, 8192MiB)'],
+  },
+  {
     title: 'where one change is not enough, those that belong together are named',
     nodes: [nodeOf('a', { cpus: 1, taints: ['gpu=:NoSchedule'] })],
     task: { cpus: 2, constraints: ['node.labels.zone==a'] },
