@@ -30,14 +30,25 @@ export class RaftError extends Error {
   readonly code: RaftErrorCode;
   /** Set for `NOT_LEADER`; 0 = unknown. */
   readonly leaderId: MemberId;
+  /** The message without its advice, for a caller that has its own. */
+  readonly problem: string;
 
   constructor(
     code: RaftErrorCode,
     message: string,
-    options: { readonly leaderId?: MemberId; readonly cause?: unknown } = {},
+    options: {
+      readonly leaderId?: MemberId;
+      readonly advice?: string;
+      readonly cause?: unknown;
+    } = {},
   ) {
-    super(message, 'cause' in options ? { cause: options.cause } : undefined);
+    const { advice } = options;
+    super(
+      advice === undefined ? message : `${message}; ${advice}`,
+      'cause' in options ? { cause: options.cause } : undefined,
+    );
     this.code = code;
+    this.problem = message;
     this.leaderId = options.leaderId ?? 0;
   }
 }
@@ -59,8 +70,7 @@ export function notLeaderError(leaderId: MemberId): RaftError {
 
 /** Creates the error for damaged data. */
 export function dataLossError(detail: string): RaftError {
-  return new RaftError(
-    'DATA_LOSS',
-    `the log is damaged: ${detail}; remove this member and add it again with an empty directory`,
-  );
+  return new RaftError('DATA_LOSS', `the log is damaged: ${detail}`, {
+    advice: 'remove this member and add it again with an empty directory',
+  });
 }

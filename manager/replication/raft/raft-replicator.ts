@@ -299,7 +299,7 @@ function toClusterError(error: unknown): unknown {
 
 /** Names the command to recover with. */
 function damagedLog(error: unknown): ClusterError {
-  const [what = ''] = messageOf(error).split('; ');
+  const what = isRaftError(error) ? error.problem : messageOf(error);
   return new ClusterError(
     'DATA_LOSS',
     `${what}: run 'tsctl cluster rejoin' on this host to join the other managers again`,
