@@ -49,7 +49,11 @@ function obstacleOn(node: Node, group: readonly Volume[], facts: StandbyFacts): 
       oldCopies.some(({ nodeId, isKept }) => nodeId === node.id && !isKept),
     )
     .reduce((sum, one) => sum + (heldCopy(one, node)?.disk?.sizeBytes ?? 0), 0);
-  return diskObstacle(node, { filesystem: 'btrfs' }, neededBytes + othersBytes - leftBytes);
+  const disk = { filesystem: 'btrfs' };
+  if (diskObstacle(node, disk, neededBytes + othersBytes - leftBytes) === undefined)
+    return undefined;
+  // Without figures, which would make the record change all the time.
+  return diskObstacle(node, disk, 0) ?? `node ${name} has too little free space`;
 }
 
 /** A node that is paused, short of something or away for a moment keeps its standby copies. */
@@ -97,8 +101,7 @@ export function chooseTarget(group: readonly Volume[], facts: StandbyFacts): Tar
   const best = ranked.find(({ node }) => obstacleOn(node, group, facts) === undefined)?.node;
   if (best !== undefined) return { nodeId: best.id, error: '', recheckAtMs: leavesAtMs(best) };
   const why = ranked[0] && obstacleOn(ranked[0].node, group, facts);
-  // Without figures, which would make the record change all the time.
-  const error = `no node can take it: ${why?.replace(/can spare .*/, 'has too little free space') ?? 'no other node is ready and active'}`;
+  const error = `no node can take it: ${why ?? 'no other node is ready and active'}`;
   return { nodeId: '', error, recheckAtMs: Infinity };
 }
 
