@@ -104,10 +104,13 @@ export function manifestStack(
   options: Parameters<typeof convertManifests>[1],
   isDeployed = false,
 ): StackSpec {
-  const warn = (text: string): void => {
-    if (!text.startsWith(earlierFile) || text.endsWith('like it)')) warner(cli)(text);
-  };
-  const converted = convertManifests(manifests, { ...options, warn, rolesFlag: '--ignore-roles' });
+  const warn = warner(cli);
+  const converted = convertManifests(manifests, {
+    ...options,
+    warn,
+    rolesFlag: '--ignore-roles',
+    quietFile: earlierFile,
+  });
   for (const text of converted.warnings) warn(text);
   // A deletion has only earlier objects.
   if (manifests.some(({ file }) => file !== earlierFile))

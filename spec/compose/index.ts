@@ -33,6 +33,8 @@ export interface ReadProject {
   readonly fileValues: ReadonlySet<string>;
   /** Formatted as `FILE:LINE:COLUMN: ATTRIBUTE: CAUSE`. */
   readonly warnings: readonly string[];
+  /** The variables that are used without a value or default. Each has a warning. */
+  readonly unsetVariables: readonly string[];
   /** Adds `FILE:LINE:COLUMN` to a message about the project that starts with an attribute. */
   readonly withLocation: (message: string) => string;
   /** The same for an error. */
@@ -46,8 +48,10 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
       at === undefined ? message : `${placeText(at)}: ${message}`,
     ),
   );
+  const unsetVariables = loaded.warnings.flatMap(({ at }) => at?.unset ?? []);
   const warn = (message: string, at: Place): void => {
     warnings.add(`${placeText(at)}: ${message}`);
+    unsetVariables.push(...(at.unset ?? []));
   };
   const all = credentialsIn(loaded.env);
   const fileValues = new Set(loaded.fileValues);
@@ -64,6 +68,7 @@ export async function readProject(request: LoadRequest, files: ProjectFiles): Pr
     projectPath: (path) => projectPath(path, folder, localPaths),
     fileValues,
     warnings: [...warnings].map((text) => withoutCredentials(text, credentials)),
+    unsetVariables,
     withLocation: (message) => withoutCredentials(withLocation(root, message), credentials),
     errorWithLocation: (error) =>
       errorWithoutCredentials(errorWithLocation(root, error), credentials),

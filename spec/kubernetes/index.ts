@@ -43,6 +43,8 @@ export interface ManifestOptions {
   readonly rolesFlag?: string;
   /** For a chart: the value that makes a template render nothing, such as `rbac.create=false`. Asked only for refusals. */
   readonly switchOf?: (file: string) => string | undefined;
+  /** A warning about only one place in this file is omitted. */
+  readonly quietFile?: string;
   /** Gets the warnings of a conversion that fails. */
   readonly warn?: (text: string) => void;
 }
@@ -234,7 +236,7 @@ export function convertManifests(
   manifests: readonly Manifest[],
   options: ManifestOptions,
 ): ConvertedManifests {
-  const report = new Report(options.switchOf);
+  const report = new Report(options.switchOf, options.quietFile);
   try {
     const objects = readObjects(manifests, report).map((one) =>
       options.formerNamespaces?.includes(one.namespace) === true ? { ...one, namespace: '' } : one,

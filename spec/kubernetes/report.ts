@@ -8,6 +8,8 @@ import type { Field } from './read/field.ts';
 
 interface Note {
   readonly text: string;
+  /** Of the place that `text` names. */
+  readonly file: string;
   readonly places: Set<unknown>;
 }
 
@@ -19,14 +21,16 @@ export class Report {
   readonly #problems: UsageError[] = [];
   readonly #failed = new Set<KubernetesObject>();
   readonly #switchOf: SwitchOf | undefined;
+  readonly #quietFile: string | undefined;
 
-  constructor(switchOf?: SwitchOf) {
+  constructor(switchOf?: SwitchOf, quietFile?: string) {
+    this.#quietFile = quietFile;
     this.#switchOf = switchOf;
   }
 
   readonly note = (field: Field, cause: string): void => {
     const text = `${placeText(field.at)}: ${field.title}: ${cause}`;
-    this.#add(`${field.row[1]} ${cause}`, text, field);
+    this.#add(`${field.row[1]} ${cause}`, text, field.at, field);
   };
 
   readonly warn = (message: string, at: Place): void => {
@@ -38,7 +42,7 @@ export class Report {
     if (!isTest(object)) this.#problems.push(...problemsIn(error).map((one) => this.#advised(one)));
     else if (!this.#failed.has(object))
       for (const { message } of problemsIn(error))
-        this.#add(message, `${message}; this test is left out`, object);
+        this.#add(message, `${message}; this test is left out`, object.root.at, object);
     this.#failed.add(object);
   }
 
@@ -57,9 +61,11 @@ export class Report {
   }
 
   get warnings(): readonly string[] {
-    return [...this.#notes.values()].map(({ text, places }) =>
-      places.size === 1 ? text : `${text} (and ${places.size - 1} more like it)`,
-    );
+    return [...this.#notes.values()]
+      .filter(({ file, places }) => file !== this.#quietFile || places.size > 1)
+      .map(({ text, places }) =>
+        places.size === 1 ? text : `${text} (and ${places.size - 1} more like it)`,
+      );
   }
 
   /** Throws all problems as one. */
@@ -77,8 +83,8 @@ export class Report {
       : new Problem(error.at, `${cause}; ${value} turns this object off`);
   }
 
-  #add(key: string, text: string, place: unknown): void {
-    const note = this.#notes.get(key) ?? { text, places: new Set() };
+  #add(key: string, text: string, at: Place, place: unknown = at): void {
+    const note = this.#notes.get(key) ?? { text, file: at.file, places: new Set() };
     this.#notes.set(key, note);
     note.places.add(place);
   }

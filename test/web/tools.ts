@@ -206,7 +206,7 @@ configs: {own: {content: x}}`;
   const titles = (kind: StackChangeKind, own = guesses): string[] => {
     const objects = own.map(({ type, name }) => PlannedObject.create({ kind, type, name }));
     const plan = ChangePlan.create({ objects });
-    return cautionsOf(plan, { findings: [], guesses: own }).map(({ title }) => title);
+    return cautionsOf(plan, { unset: [], guesses: own }).map(({ title }) => title);
   };
   t.deepEqual(titles(StackChangeKind.CREATED), [
     'Copied without permissions: /site in shop_web, /key in shop_web',
@@ -214,7 +214,7 @@ configs: {own: {content: x}}`;
   t.deepEqual(titles(StackChangeKind.UPDATED, kept.guesses), [
     'Permissions and empty folders may be lost: /site in shop_web',
   ]);
-  t.deepEqual(cautionsOf(ChangePlan.create(), { findings: [], guesses }), []);
+  t.deepEqual(cautionsOf(ChangePlan.create(), { unset: [], guesses }), []);
   const modes = PlannedField.create({
     path: 'configs',
     before: '[{"mode":256}]',

@@ -22,9 +22,8 @@ function listed(texts: readonly string[]): string {
 /** `plan`: with the values of its variables. */
 export function cautionsOf(
   { objects }: ChangePlan,
-  { findings, guesses }: Pick<Conversion, 'findings' | 'guesses'>,
+  { unset, guesses }: Pick<Conversion, 'unset' | 'guesses'>,
 ): Caution[] {
-  const unset = findings.flatMap(({ text }) => /variable (\S+) is not set/.exec(text)?.[1] ?? []);
   const emptied = objects.flatMap(({ name, fields }) =>
     fields.flatMap(emptiedVariables).map((variable) => `${variable} of ${name}`),
   );

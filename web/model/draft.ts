@@ -47,6 +47,8 @@ export interface Conversion {
   readonly spec: StackSpec | undefined;
   /** Errors first. */
   readonly findings: readonly Finding[];
+  /** Variables without a value. */
+  readonly unset: readonly string[];
   readonly needs: readonly Need[];
   /** Values that a plan must not show. */
   readonly hidden: ReadonlySet<string>;
@@ -94,6 +96,7 @@ function buildNotes({ project, withLocation }: ReadProject): string[] {
 export async function convertDraft(draft: Draft, connection?: Connection): Promise<Conversion> {
   const needs = new Map<string, Need>();
   const warnings: string[] = [];
+  const unset: string[] = [];
   const result = (
     spec: StackSpec | undefined,
     errors: string[],
@@ -105,6 +108,7 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
       ...errors.map((one) => findingOf(one, true)),
       ...[...new Set(warnings)].map((one) => findingOf(one, false)),
     ],
+    unset,
     needs: [...needs.values()],
     hidden: new Set(hidden),
     guesses,
@@ -139,6 +143,7 @@ export async function convertDraft(draft: Draft, connection?: Connection): Promi
     });
     const { project } = read;
     warnings.push(...read.warnings, ...buildNotes(read));
+    unset.push(...read.unsetVariables);
     requireMounted(read, draft);
     const hasBinds = boundPaths(project, read.isLocal).length > 0;
     const deployed = connection && (await readDeployedStack(connection, project.name, hasBinds));

@@ -56,7 +56,10 @@ class Interpolation {
         if (!unset.includes(name)) unset.push(name);
         if (this.#unset.has(name)) return;
         this.#unset.add(name);
-        this.#warn(`variable ${name} is not set: defaulting to an empty string`, at);
+        this.#warn(`variable ${name} is not set: defaulting to an empty string`, {
+          ...at,
+          unset: [name],
+        });
       },
     });
   }

@@ -126,7 +126,10 @@ class Parser {
           return found;
         },
         onUnset: (other) =>
-          this.#reader.warn(`variable ${other} is not set: defaulting to an empty string`, place),
+          this.#reader.warn(`variable ${other} is not set: defaulting to an empty string`, {
+            ...place,
+            unset: [other],
+          }),
       });
     } catch (error) {
       throw error instanceof UsageError ? problemAt(place, name, error.message) : error;

@@ -136,6 +136,15 @@ test("the managers' objections name the object", (t) => {
   t.regex(refusal([workload('web'), big]), /^a\.yaml:\d+:\d+: Secret\/big: .*512/);
 });
 
+test('a note about one place in the quiet file is omitted, and one about several is not', (t) => {
+  const local = { externalTrafficPolicy: 'Local' };
+  const one = [workload('a'), service('a', local)];
+  const count = (objects: readonly object[], quietFile: string): number =>
+    convert(objects, { quietFile }).warnings.length;
+  t.deepEqual([count(one, 'a.yaml'), count(one, 'b.yaml')], [0, 1]);
+  t.is(count([...one, workload('b'), service('b', local)], 'a.yaml'), 1);
+});
+
 test('a kind of field causes one note, and the last of two equal keys counts', (t) => {
   const local = { externalTrafficPolicy: 'Local' };
   const { warnings } = convert([

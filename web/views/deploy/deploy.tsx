@@ -39,7 +39,7 @@ interface Planned {
 }
 
 async function planOf(draft: Draft): Promise<Planned> {
-  const { spec, findings, hidden, guesses } = await convertDraft(draft, connection);
+  const { spec, findings, hidden, unset, guesses } = await convertDraft(draft, connection);
   const texts = findings.map(({ line, text }) => (line > 0 ? `Line ${line}: ${text}` : text));
   if (spec === undefined) throw new UsageError(texts[0] ?? '');
   if (spec.name === '') throw new UsageError('Enter a name for the stack.');
@@ -58,7 +58,7 @@ async function planOf(draft: Draft): Promise<Planned> {
   const plan = withHiddenValues(whole, [...hidden, ...answer.hiddenValues], {
     keepsVariables: true,
   });
-  const cautions = cautionsOf(whole, { findings, guesses });
+  const cautions = cautionsOf(whole, { unset, guesses });
   const warnings = [...texts, ...plan.warnings];
   return { name: spec.name, plan: { ...plan, warnings }, cautions, sealed: answer.sealed };
 }

@@ -144,7 +144,7 @@ test('variables are interpolated in values only, and errors name the attribute',
   t.deepEqual(project.warnings, [
     {
       message: 'variable NO is not set: defaulting to an empty string',
-      at: { file: 'compose.yaml', line: 1, column: 37 },
+      at: { file: 'compose.yaml', line: 1, column: 37, unset: ['NO'] },
     },
   ]);
   await t.throwsAsync(load('x-a:\n  - b: ${1}'), {
