@@ -11,6 +11,8 @@ import { Icon } from '../../ui/icon.tsx';
 
 export interface SourceLabel {
   readonly text: string;
+  /** The whole name, as in a download. */
+  readonly name: string;
   readonly title: string;
   readonly href: string;
   /** Sources with the same number have the same colour. */

@@ -41,16 +41,18 @@ const hostOf = (nodeId: string): string => nodesById.value.get(nodeId)?.name ?? 
 function labelOf(source: LogSource, { tasks }: Logs, rows: readonly ServiceRow[]): SourceLabel {
   const task = tasks.get(source.taskId);
   const { serviceName = '', slot = 0 } = task ?? source.origin ?? {};
-  const at = rows.findIndex(({ name }) => name === serviceName);
+  const at = rows.findIndex((row) => row.name === serviceName);
   const service = rows[at]?.service;
   const host = hostOf(source.nodeId);
   const isOneOfSeveral =
     source.origin?.hasSeveralContainers ?? (task?.spec?.containers.length ?? 1) > 1;
   const place = `.${slot || host}${isOneOfSeveral ? `/${source.containerName}` : ''}`;
   const id = shortId(source.taskId);
+  const name = `${serviceName}${place}.${id}@${host}`;
   return {
     text: serviceName === '' ? id : (service ? shortNameOf(service) : serviceName) + place,
-    title: `${serviceName}${place}.${id}@${host}${task && !hasEnded(task) ? '' : ' (ended)'}`,
+    name,
+    title: task && !hasEnded(task) ? name : `${name} (ended)`,
     href: task ? paths.task(task.id) : paths.logs({ service: serviceName, task: source.taskId }),
     group: rows.length > 1 ? Math.max(0, at) : slot || source.number,
   };
@@ -120,7 +122,7 @@ function Reader(props: {
   const label = (source: LogSource): SourceLabel => labelOf(source, logs, rows);
   const longest = Math.max(8, ...rows.map(({ service }) => shortNameOf(service).length));
   const download = (): void => {
-    const text = downloadText(lines, (source) => label(source).title.replace(' (ended)', ''));
+    const text = downloadText(lines, (source) => label(source).name);
     save(`${name}.log`, text);
   };
   const again = (
