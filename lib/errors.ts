@@ -91,6 +91,21 @@ export class ClusterError extends Error {
   }
 }
 
+/** An error whose advice a caller with other advice can drop, also across a call: it is the detail `remedy`. */
+export const withRemedy = (
+  code: ErrorCode,
+  problem: string,
+  remedy: string,
+  details: ClusterErrorOptions['details'] = {},
+): ClusterError =>
+  new ClusterError(code, `${problem}: ${remedy}`, { details: { ...details, remedy } });
+
+export function withoutRemedy({ message, details }: ClusterError): string {
+  const end = `: ${details['remedy']}`;
+  // A long message is truncated on its way.
+  return 'remedy' in details && message.endsWith(end) ? message.slice(0, -end.length) : message;
+}
+
 export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(grpcStatusOf, text);
 }

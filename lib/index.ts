@@ -32,6 +32,8 @@ export {
   hasCode,
   isErrorCode,
   messageOf,
+  withRemedy,
+  withoutRemedy,
 } from './errors.ts';
 export type { ErrorCode } from './errors.ts';
 export { bytesOf, durationOf, durationText, humanBytes, humanMemory } from './units.ts';

@@ -1,4 +1,4 @@
-import { ClusterError, shortId } from '#lib';
+import { ClusterError, shortId, withRemedy } from '#lib';
 import type { Service, Task } from '#proto';
 import type { Action } from './action.ts';
 import { stamped, versionOf } from './action.ts';
@@ -121,10 +121,11 @@ export class Transaction implements WriteTransaction {
     const change = this.#changeOf(table, object.id);
     const isOwn = change !== undefined && version === versionOfBefore(change);
     if (version !== versionOf(present) && !isOwn) {
-      throw new ClusterError(
+      throw withRemedy(
         'STALE_VERSION',
-        `${table} ${shortId(object.id)} has changed since it was read: read it again and retry`,
-        { details: { table, id: object.id, basedOn: String(version) } },
+        `${table} ${shortId(object.id)} has changed since it was read`,
+        'read it again and retry',
+        { table, id: object.id, basedOn: String(version) },
       );
     }
     this.#refuseTakenName(table, object);

@@ -2,7 +2,15 @@
  * Plans changes and applies plans. A plan is a dry run of the real handler on a fork of the store, so planning and
  * applying validate, resolve and write in the same way.
  */
-import { ClusterError, assert, hasCode, silentLogger, silentMetrics } from '#lib';
+import {
+  ClusterError,
+  assert,
+  hasCode,
+  silentLogger,
+  silentMetrics,
+  withRemedy,
+  withoutRemedy,
+} from '#lib';
 import {
   ApplyPlanResponse,
   ChangePlan,
@@ -12,6 +20,7 @@ import {
 } from '#proto';
 import type { CallContext, PlannedChange, RemoveStackRequest, RollbackStackRequest } from '#proto';
 import { planChanges, planDifferences } from '../../monitoring/insight/plan/index.ts';
+import type { PlannedEffects } from '../../monitoring/insight/plan/index.ts';
 import { removeListed } from '../../workloads/stacks/index.ts';
 import type { ReadTransaction, StoreEvent } from '../../store/types.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
@@ -87,9 +96,9 @@ function dataNotes(answer: Answer): readonly string[] {
 const rollbackNote = 'the deployment would fail, and the current version would be restored';
 
 /** Whether the deployment would be rolled back: by default, stack deployments are all-or-nothing. */
-function isFailing({ request }: PlannedChange, { waits, notes }: ChangePlan): boolean {
+function isFailing({ request }: PlannedChange, { plan, hasRollback }: PlannedEffects): boolean {
   const isWhole = request?.kind === 'deployStack' && !request.deployStack.keepsFailed;
-  return isWhole && (waits.length > 0 || notes.some((note) => note.includes('rolled back')));
+  return isWhole && (plan.waits.length > 0 || hasRollback);
 }
 
 /** Whether it is a rollback that names no revision. */
@@ -167,13 +176,13 @@ export function planHandlers(
       await fork.update((tx) => removeListed(tx, changes));
     }
     const states = { before, after: fork.readSnapshot() };
-    const made = await planChanges(states, events, { clock, images, random, signal });
+    const effects = await planChanges(states, events, { clock, images, random, signal });
     const notes = [
-      ...made.notes,
+      ...effects.plan.notes,
       ...dataNotes(answer),
-      ...(isFailing(change, made) ? [rollbackNote] : []),
+      ...(isFailing(change, effects) ? [rollbackNote] : []),
     ];
-    return { ...made, notes, warnings: warningsOf(answer) };
+    return { ...effects.plan, notes, warnings: warningsOf(answer) };
   };
 
   return {
@@ -199,7 +208,7 @@ export function planHandlers(
       const change = pinnedToCurrentVersion(options, kept ?? {});
       const made = await plan(change, context).catch((error: unknown) => {
         // The change is based on an earlier revision.
-        throw hasCode(error, 'STALE_VERSION') ? outdated([withoutAdvice(error)]) : error;
+        throw hasCode(error, 'STALE_VERSION') ? outdated([withoutRemedy(error)]) : error;
       });
       const differences = planDifferences(old ?? ChangePlan.create(), made, isUndo(change));
       if (differences.length > 0) throw outdated(differences);
@@ -209,14 +218,12 @@ export function planHandlers(
   };
 }
 
-const withoutAdvice = ({ message }: ClusterError): string =>
-  message.replace(': read it again and retry', '');
-
 function outdated(differences: readonly string[]): ClusterError {
   const more = differences.length - listedMax;
   const listed = [...differences.slice(0, listedMax), ...(more > 0 ? [`and ${more} more`] : [])];
-  return new ClusterError(
+  return withRemedy(
     'STALE_VERSION',
-    `nothing was changed, because the cluster has changed since the plan was made: ${listed.join('; ')}: make a new plan`,
+    `nothing was changed, because the cluster has changed since the plan was made: ${listed.join('; ')}`,
+    'make a new plan',
   );
 }

@@ -1,5 +1,5 @@
 /** Updates a service, or rolls it back to an earlier revision. */
-import { ClusterError } from '#lib';
+import { ClusterError, withRemedy } from '#lib';
 import type { ContainerSpec, FileReference, ServiceSpec, UpdateServiceRequest } from '#proto';
 import { ImageDigest, Service, UpdateState, UpdateStatus, mainContainer } from '#proto';
 import { checkedServiceSpec, invalid, validateAutoscale } from '#spec/validation';
@@ -106,11 +106,11 @@ function requireUpdatable(current: Service, request: UpdateServiceRequest): void
       `the update of service ${name} has no version: send the version that was read`,
     );
   if (request.version !== 0 && request.version !== version)
-    throw new ClusterError(
+    throw withRemedy(
       'STALE_VERSION',
-      `service ${name} has changed since version ${request.version} (now ${version}):` +
-        ' read it again and retry the change',
-      { details: { version: String(version) } },
+      `service ${name} has changed since version ${request.version} (now ${version})`,
+      'read it again and retry the change',
+      { version: String(version) },
     );
 }
 

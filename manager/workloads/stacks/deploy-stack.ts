@@ -1,5 +1,5 @@
 /** Deploys a stack in one transaction. The leader tracks its progress. */
-import { ClusterError, newId } from '#lib';
+import { ClusterError, newId, withRemedy } from '#lib';
 import type { Ms } from '#lib';
 import {
   Stack,
@@ -79,10 +79,11 @@ export interface Deployed {
 /** STALE_VERSION unless the stack still has the revision that a change is based on; undefined = any. */
 export function requireRevision({ name, revision }: Stack, basedOn: number | undefined): void {
   if (basedOn !== undefined && basedOn !== revision)
-    throw new ClusterError(
+    throw withRemedy(
       'STALE_VERSION',
-      `stack ${name} has changed since revision ${basedOn} (now ${revision}): read it again and retry`,
-      { details: { revision: String(revision) } },
+      `stack ${name} has changed since revision ${basedOn} (now ${revision})`,
+      'read it again and retry',
+      { revision: String(revision) },
     );
 }
 

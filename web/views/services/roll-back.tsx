@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { updateRequest } from '#client/updates';
-import { hasCode, messageOf } from '#lib';
+import { hasCode, withoutRemedy } from '#lib';
 import { ControlService, PlannedTaskKind, StackChangeKind } from '#proto';
 import type { ChangePlan, PlannedChange, Service } from '#proto';
 import { call, connection, useQuery } from '../../api/index.ts';
@@ -75,7 +75,7 @@ export function PlannedRollBack({ noun, name, revision, request }: PlannedProps)
       // Only a plan that no longer fits is replaced: after an unknown outcome, a new one could undo the rollback.
       if (!hasCode(refusal, 'STALE_VERSION')) throw refusal;
       setAttempt(attempt + 1);
-      const why = sentence(messageOf(refusal).replace(/: make a new plan$/, ''));
+      const why = sentence(withoutRemedy(refusal));
       throw new Error(`${why} The plan above is a new one: check it before you confirm again.`, {
         cause: refusal,
       });

@@ -4,4 +4,5 @@
  * nothing.
  */
 export { planChanges } from './plan-changes.ts';
+export type { PlannedEffects } from './plan-changes.ts';
 export { planDifferences } from './plan-differences.ts';

@@ -63,12 +63,18 @@ function plannedWaits(
   });
 }
 
+export interface PlannedEffects {
+  readonly plan: ChangePlan;
+  /** Whether the update of a service that the caller may see would be rolled back. */
+  readonly hasRollback: boolean;
+}
+
 /** Plans the effects of `events`, the changes from `states.before` to `states.after`. */
 export async function planChanges(
   states: States,
   events: readonly StoreEvent[],
   options: PlanOptions,
-): Promise<ChangePlan> {
+): Promise<PlannedEffects> {
   // The outcome depends on all stacks; the plan names only the services that the caller may see.
   const before = states.before.unscoped ?? states.before;
   const after = states.after.unscoped ?? states.after;
@@ -78,7 +84,7 @@ export async function planChanges(
   const objects = plannedObjects(states, events);
   const version = before.version;
   if (!events.some(({ table }) => table === 'service'))
-    return ChangePlan.create({ version, objects });
+    return { plan: ChangePlan.create({ version, objects }), hasRollback: false };
   const { clock, random, signal } = options;
   const start = (state: ReadTransaction): Promise<SimulatedCluster> =>
     SimulatedCluster.of(simulatedState(state, options), clock, random, signal);
@@ -97,7 +103,7 @@ export async function planChanges(
       const [preemptor = ''] = one.preemptedFor.split('.');
       return preemptor === '' || isShown(preemptor) ? one : { ...one, preemptedFor: hiddenName };
     });
-  return ChangePlan.create({
+  const plan = ChangePlan.create({
     version,
     objects,
     tasks: tasks.slice(0, tasksMax),
@@ -105,6 +111,10 @@ export async function planChanges(
     waits: plannedWaits(cluster, (task) => waiting.has(slotOf(task)) || !isShown(task.serviceName)),
     notes: notesOn(cluster, isShown),
   });
+  const hasRollback = [...cluster.failures].some(
+    ([id, { isPaused }]) => !isPaused && isShown(cluster.services.get(id)?.spec?.name ?? id),
+  );
+  return { plan, hasRollback };
 }
 
 function simulatedState(state: ReadTransaction, { images }: PlanOptions): SimulatedState {
