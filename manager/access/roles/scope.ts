@@ -9,6 +9,7 @@ import { redactCluster } from '../../base/objects/redact.ts';
 import { filesOfService } from '../../store/file-keys.ts';
 import { networksOfService } from '../../store/network-keys.ts';
 import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../../store/types.ts';
+import { hideMentions } from '../../base/tasks/mentions.ts';
 import { methods } from '../methods.ts';
 import type { MethodDefinition } from '../methods.ts';
 import { refusalOf, roleIn, roles } from './permissions.ts';
@@ -48,9 +49,6 @@ export function stackOf(tx: ReadTransaction, name: TableName, any: AnyObject): s
       return undefined;
   }
 }
-
-/** Where the scheduler and the allocator name another service or task. */
-const otherNames = /\b(preempted by |belongs to service |belongs to task )([\w-]+)[\w.-]*/g;
 
 export class Scope {
   readonly subject: Subject;
@@ -228,9 +226,7 @@ export class Scope {
   }
 
   #withoutOthers(tx: ReadTransaction, text: string): string {
-    return text.replace(otherNames, (all, before: string, ref: string) =>
-      this.#knows(tx, ref) ? all : `${before}${hiddenName}`,
-    );
+    return hideMentions(text, (ref) => this.#knows(tx, ref));
   }
 
   /**

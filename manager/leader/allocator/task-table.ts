@@ -1,5 +1,6 @@
 import { TaskState } from '#proto';
 import type { NetworkAddress, Task } from '#proto';
+import { mention } from '../../base/tasks/mentions.ts';
 import { isStopped, isWanted, stateOf } from '../../base/tasks/task-state.ts';
 import type { Grant } from './decision.ts';
 import { AbandonedTasks } from './abandoned-tasks.ts';
@@ -201,9 +202,10 @@ export class TaskTable {
     const [kind = '', id = ''] = taken.owner.split('/');
     if (taken.owner === this.#awaitedOf(task))
       return `${address} becomes free when task ${id} stops`;
-    const who = kind === 'service' ? `service ${this.#services.get(id)?.spec?.name ?? id}` : '';
-    const owner = who || (id === '' ? `the ${kind}` : `${kind} ${id}`);
-    return `${address} belongs to ${owner}`;
+    if (kind === 'service')
+      return `${address} ${mention('owningService', this.#services.get(id)?.spec?.name ?? id)}`;
+    if (kind === 'task') return `${address} ${mention('owningTask', id)}`;
+    return `${address} belongs to ${id === '' ? `the ${kind}` : `${kind} ${id}`}`;
   }
 
   #refresh(task: Task): void {

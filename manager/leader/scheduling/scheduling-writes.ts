@@ -8,6 +8,7 @@ import type { Node, Task } from '#proto';
 import { acceptsTask, priorityOf } from '#scheduler';
 import type { Placement } from '#scheduler';
 import { clusterVolumesOf } from '#spec/template/task-templates';
+import { mention } from '../../base/tasks/mentions.ts';
 import { isOnNode, isWanted, stateOf, statusWith } from '../../base/tasks/task-state.ts';
 import type { WriteTransaction } from '../../store/types.ts';
 import { DisruptionBudgets } from '../../base/tasks/disruption-budgets.ts';
@@ -129,7 +130,7 @@ function preempt(tx: WriteTransaction, planned: PlannedPreemption, context: Writ
   const taskName = nameOf(task);
   const preemptedBy = { taskId: task.id, taskName, priority: priorityOf(task) };
   for (const victim of victims) {
-    const stopReason = `preempted by ${taskName}`;
+    const stopReason = mention('preemptor', taskName);
     const status = statusWith(victim, { message: stopReason });
     const desiredState = TaskState.SHUTDOWN;
     tx.update('task', { ...victim, desiredState, preemptedBy, status, stopReason });

@@ -16,6 +16,7 @@ import { Availability, Cluster, ClusterSpec, NodeSpec } from '#proto';
 import { RestartCondition, RestartPolicy } from '#proto';
 import { UpdateConfig, UpdateOrder } from '#proto';
 import type { Task } from '#proto';
+import { hideMentions } from '#manager/base/tasks/mentions';
 import type { ProposalFate } from '#test/_support/faulty-replicator';
 import { networkFaults } from '#test/_support/network-invariants';
 import { aServiceOf, OrchestrationWorld } from '#test/_support/orchestration';
@@ -465,3 +466,18 @@ for (const seed of [1, 2, 3, 4])
     }
     t.deepEqual(faults, []);
   });
+
+test('the owner of an address that a task waits for can be hidden', async (t) => {
+  const world = await worldOf(1, ['ov'], { subnets: tiny });
+  const networks = [NetworkAttachmentConfig.create({ network: 'ov', addresses: ['10.9.0.6'] })];
+  await world.createService(ordered(1, { task: { networks } }));
+  await world.untilRunning('db', 1);
+  await world.createService(aServiceOf('web', { task: { networks } }));
+  await world.clock.advance(5_000);
+  const error = world.tasks('web')[0]?.status?.error ?? '';
+  t.is(error, 'network ov: address 10.9.0.6 belongs to service db');
+  t.regex(
+    hideMentions(error, () => false),
+    /belongs to service <hidden>$/,
+  );
+});
