@@ -104,6 +104,14 @@ export { terminalLabel } from './terminal-label.ts';
 export { encodedBy, ownEncoding } from './shared-encoding.ts';
 export { changedUnknown, unknownFields, unknownNumbers, withoutUnknown } from './unknown-fields.ts';
 export { hasRedactedText, hiddenName, redactedText } from './redacted.ts';
+export {
+  gatewayProblemOf,
+  isImageMissing,
+  isStoppedForVolume,
+  pauseOf,
+  subjectOf,
+} from './older-texts.ts';
+export { quorumKeptText } from './quorum-text.ts';
 export { hashVerifier } from './password-hash.ts';
 export {
   downWindowMsDefault,

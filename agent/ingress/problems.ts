@@ -8,6 +8,7 @@ const printable = (text: string): string => text.replaceAll(/[^ -~]/g, '?').slic
 export const routeProblem = ({ host, path }: Route, reason: string): HostProblem =>
   HostProblem.create({
     code: 'route',
+    subject: printable(host + path),
     what: `the route ${printable(host + path)} is not served: ${printable(reason)}`,
     remedy: "correct the route with 'tsctl service update'",
   });
@@ -15,6 +16,7 @@ export const routeProblem = ({ host, path }: Route, reason: string): HostProblem
 export const certificateProblem = (host: string, reason: string): HostProblem =>
   HostProblem.create({
     code: 'certificate',
+    subject: printable(host),
     what: `the certificate for ${printable(host)} cannot be used: ${printable(reason)}`,
     remedy: 'give the route a secret with a certificate chain and its key in PEM',
   });

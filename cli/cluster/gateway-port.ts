@@ -2,7 +2,7 @@
 import type { Connection } from '#client/connection';
 import { sleep } from '#lib';
 import type { Ms } from '#lib';
-import { ControlService, ManagerState } from '#proto';
+import { ControlService, ManagerState, gatewayProblemOf } from '#proto';
 import type { ManagerReport } from '#proto';
 import type { Cli } from '../cli.ts';
 
@@ -16,8 +16,10 @@ export async function reportGateways(
   port: number,
 ): Promise<void> {
   const isReachable = ({ state }: ManagerReport): boolean => state !== ManagerState.UNREACHABLE;
-  const problemOf = ({ problems }: ManagerReport): string | undefined =>
-    problems.find((problem) => problem.startsWith(`gateway port ${port} `));
+  const problemOf = (report: ManagerReport): string | undefined => {
+    const problem = gatewayProblemOf(report);
+    return problem?.port === port ? problem.text : undefined;
+  };
   const isPending = (one: ManagerReport): boolean =>
     isReachable(one) && one.gatewayPort !== port && problemOf(one) === undefined;
   const endMs = cli.clock.monotonic() + waitMs;

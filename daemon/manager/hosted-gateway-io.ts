@@ -38,7 +38,7 @@ export class HostedGateway {
   readonly #wakeup = new Wakeup();
   #running: { readonly gateway: Gateway; readonly port: number } | undefined;
   #certificate: Issued | undefined;
-  #problem = '';
+  #problem: GatewayStatus['problem'];
   #done: Promise<void> = Promise.resolve();
 
   constructor(options: HostedGatewayOptions) {
@@ -69,7 +69,7 @@ export class HostedGateway {
         const cluster = store.view((tx) => tx.get('cluster', record.clusterId));
         const port = cluster?.spec?.gatewayPort ?? 0;
         await this.#reconcile(cluster, port).then(
-          () => (this.#problem = ''),
+          () => (this.#problem = undefined),
           (error: unknown) => this.#failed(port, error),
         );
         timer?.cancel();
@@ -119,13 +119,13 @@ export class HostedGateway {
   }
 
   #failed(port: number, error: unknown): void {
-    const problem =
+    const text =
       (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
         ? `gateway port ${port} is in use by another program`
         : `gateway port ${port} failed: ${messageOf(error)}`;
-    if (problem !== this.#problem)
+    if (text !== this.#problem?.text)
       this.#options.log.error('HTTP API failed, retrying', { port, reason: messageOf(error) });
-    this.#problem = problem;
+    this.#problem = { port, text };
   }
 
   /** Every manager has the key of the root, so it signs its own. A new root, host name or floating address takes a new certificate. */

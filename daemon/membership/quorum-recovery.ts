@@ -1,16 +1,17 @@
 /** Messages of `tsctl init --force-new-cluster`. */
 import { ClusterError } from '#lib';
 import type { ForceNewClusterResult } from '#manager';
+import { quorumKeptText } from '#proto';
 import type { GetClusterStatusResponse } from '#proto';
 
 /** FAILED_PRECONDITION while a majority of the managers is reachable. */
 export function refuseWithQuorum(status: GetClusterStatusResponse): void {
   const { voters, votersReached, quorum } = status;
   if (votersReached < quorum) return;
-  throw new ClusterError(
-    'FAILED_PRECONDITION',
-    `${votersReached} of ${voters} managers are reachable and ${quorum} are needed: this cluster has not lost its quorum. Remove failed managers with 'tsctl node demote' and 'tsctl node rm', or use --force to separate this manager from the others anyway.`,
-  );
+  const details = { voters: `${voters}`, votersReached: `${votersReached}`, quorum: `${quorum}` };
+  throw new ClusterError('FAILED_PRECONDITION', quorumKeptText(details, 'use --force'), {
+    details,
+  });
 }
 
 /** Tells the operator which state was kept and what may be lost. */

@@ -1,4 +1,5 @@
 import { ManagerMember, ManagerReport, ManagerState } from '#proto';
+import type { GatewayProblem } from '#proto';
 import type { Store } from '../store/types.ts';
 import type { ReplicationStatus } from './replication-status.ts';
 import type { Replication } from './replication.ts';
@@ -15,8 +16,8 @@ export interface DiskUsage {
 export interface GatewayStatus {
   /** Undefined unless it is listening. */
   readonly port: number | undefined;
-  /** Why it is not, if it should be; otherwise empty. */
-  readonly problem: string;
+  /** Why it is not, if it should be. */
+  readonly problem: GatewayProblem | undefined;
 }
 
 export interface ReporterOptions {
@@ -45,10 +46,11 @@ export async function managerReport(options: ReporterOptions): Promise<ManagerRe
   const description = store.view((tx) => tx.get('node', nodeId)?.description);
   const status = replicator.status();
   const logStatus = replicator.logStatus?.();
-  const { port: gatewayPort, problem = '' } = options.gatewayStatus?.() ?? {};
+  const { port: gatewayPort, problem } = options.gatewayStatus?.() ?? {};
   const base = {
     gatewayPort,
-    problems: problem === '' ? [] : [problem],
+    gatewayProblem: problem,
+    problems: problem === undefined ? [] : [problem.text],
     nodeId,
     address,
     storeVersion,

@@ -12063,6 +12063,7 @@ export interface ImageProgress {
   readonly isDone: boolean;
   readonly error: string;
   readonly digest: string;
+  readonly errorCode?: string | undefined;
 }
 export const ImageProgress: MessageCodec<ImageProgress> = {
   typeName: 'tessera.v1.ImageProgress',
@@ -12076,6 +12077,7 @@ export const ImageProgress: MessageCodec<ImageProgress> = {
     { name: 'isDone', number: 7, type: 'bool', shape: 'one' },
     { name: 'error', number: 8, type: 'string', shape: 'one' },
     { name: 'digest', number: 20, type: 'string', shape: 'one' },
+    { name: 'errorCode', number: 900, type: 'string', shape: 'one' },
   ],
   create(init) {
     return { nodeId: '', nodeHostname: '', image: '', status: '', bytesDone: 0, bytesTotal: 0, isDone: false, error: '', digest: '', ...init };
@@ -12090,6 +12092,7 @@ export const ImageProgress: MessageCodec<ImageProgress> = {
     if (m.isDone !== false) w.uint32(56).bool(m.isDone);
     if (m.error !== '') w.uint32(66).string(m.error);
     if (m.digest !== '') w.uint32(162).string(m.digest);
+    if (m.errorCode !== undefined) w.uint32(7202).string(m.errorCode);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -12128,6 +12131,9 @@ export const ImageProgress: MessageCodec<ImageProgress> = {
           break;
         case 20:
           m.digest = r.string();
+          break;
+        case 900:
+          m.errorCode = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -26099,6 +26105,7 @@ export interface HostProblem {
   readonly what: string;
   readonly remedy: string;
   readonly impact: HostProblemImpact;
+  readonly subject?: string | undefined;
 }
 export const HostProblem: MessageCodec<HostProblem> = {
   typeName: 'tessera.v1.HostProblem',
@@ -26107,6 +26114,7 @@ export const HostProblem: MessageCodec<HostProblem> = {
     { name: 'what', number: 2, type: 'string', shape: 'one' },
     { name: 'remedy', number: 3, type: 'string', shape: 'one' },
     { name: 'impact', number: 4, type: 'object', shape: 'one', names: HostProblemImpactNames },
+    { name: 'subject', number: 900, type: 'string', shape: 'one' },
   ],
   create(init) {
     return { code: '', what: '', remedy: '', impact: 0, ...init };
@@ -26116,6 +26124,7 @@ export const HostProblem: MessageCodec<HostProblem> = {
     if (m.what !== '') w.uint32(18).string(m.what);
     if (m.remedy !== '') w.uint32(26).string(m.remedy);
     if (m.impact !== 0) w.uint32(32).int32(m.impact);
+    if (m.subject !== undefined) w.uint32(7202).string(m.subject);
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -26139,6 +26148,9 @@ export const HostProblem: MessageCodec<HostProblem> = {
           break;
         case 4:
           m.impact = r.int32() as HostProblemImpact;
+          break;
+        case 900:
+          m.subject = r.string();
           break;
         default:
           keepUnknown(m as Extended, r, tag);
@@ -29840,6 +29852,7 @@ export interface UpdateStatus {
   readonly canary?: CanaryState | undefined;
   readonly canaryCounts?: CanaryCounts | undefined;
   readonly cause?: string | undefined;
+  readonly pause?: UpdatePause | undefined;
 }
 export const UpdateStatus: MessageCodec<UpdateStatus> = {
   typeName: 'tessera.v1.UpdateStatus',
@@ -29853,6 +29866,7 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
     { name: 'canary', number: 7, type: 'object', shape: 'one', names: CanaryStateNames },
     { name: 'canaryCounts', number: 8, type: 'object', shape: 'one', message: (): MessageCodec<never> => CanaryCounts as MessageCodec<never> },
     { name: 'cause', number: 390, type: 'string', shape: 'one' },
+    { name: 'pause', number: 900, type: 'object', shape: 'one', message: (): MessageCodec<never> => UpdatePause as MessageCodec<never> },
   ],
   create(init) {
     return { state: 0, startedAtMs: 0, completedAtMs: 0, message: '', specVersion: 0, ...init };
@@ -29867,6 +29881,7 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
     if (m.canary !== undefined) w.uint32(56).int32(m.canary);
     if (m.canaryCounts !== undefined) CanaryCounts.write(m.canaryCounts, w.uint32(66).fork()).ldelim();
     if (m.cause !== undefined) w.uint32(3122).string(m.cause);
+    if (m.pause !== undefined) UpdatePause.write(m.pause, w.uint32(7202).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -29906,6 +29921,9 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
         case 390:
           m.cause = r.string();
           break;
+        case 900:
+          m.pause = UpdatePause.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -29915,6 +29933,52 @@ export const UpdateStatus: MessageCodec<UpdateStatus> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return UpdateStatus.read(r, r.len);
+  },
+};
+
+export interface UpdatePause {
+  readonly isByUser: boolean;
+  readonly failure: string;
+}
+export const UpdatePause: MessageCodec<UpdatePause> = {
+  typeName: 'tessera.v1.UpdatePause',
+  fields: [
+    { name: 'isByUser', number: 1, type: 'bool', shape: 'one' },
+    { name: 'failure', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { isByUser: false, failure: '', ...init };
+  },
+  write(m, w) {
+    if (m.isByUser !== false) w.uint32(8).bool(m.isByUser);
+    if (m.failure !== '') w.uint32(18).string(m.failure);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(UpdatePause.write, m);
+  },
+  read(r, end) {
+    const m = UpdatePause.create() as Mutable<UpdatePause>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.isByUser = r.bool();
+          break;
+        case 2:
+          m.failure = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as UpdatePause;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return UpdatePause.read(r, r.len);
   },
 };
 
@@ -32610,6 +32674,7 @@ export interface Task {
   readonly jobRun: number;
   readonly jobFailures: number;
   readonly stopReason: string;
+  readonly isStoppedForVolume?: boolean | undefined;
   readonly isLost: boolean;
   readonly volumes: readonly TaskVolume[];
   readonly usesNames: boolean;
@@ -32643,6 +32708,7 @@ export const Task: MessageCodec<Task> = {
     { name: 'jobRun', number: 50, type: 'uint32', shape: 'one' },
     { name: 'jobFailures', number: 51, type: 'uint32', shape: 'one' },
     { name: 'stopReason', number: 60, type: 'string', shape: 'one' },
+    { name: 'isStoppedForVolume', number: 900, type: 'bool', shape: 'one' },
     { name: 'isLost', number: 61, type: 'bool', shape: 'one' },
     { name: 'volumes', number: 90, type: 'object', shape: 'list', message: (): MessageCodec<never> => TaskVolume as MessageCodec<never> },
     { name: 'usesNames', number: 330, type: 'bool', shape: 'one' },
@@ -32681,6 +32747,7 @@ export const Task: MessageCodec<Task> = {
     if (m.jobRun !== 0) w.uint32(400).uint32(m.jobRun);
     if (m.jobFailures !== 0) w.uint32(408).uint32(m.jobFailures);
     if (m.stopReason !== '') w.uint32(482).string(m.stopReason);
+    if (m.isStoppedForVolume !== undefined) w.uint32(7200).bool(m.isStoppedForVolume);
     if (m.isLost !== false) w.uint32(488).bool(m.isLost);
     for (const v of m.volumes) TaskVolume.write(v, w.uint32(722).fork()).ldelim();
     if (m.usesNames !== false) w.uint32(2640).bool(m.usesNames);
@@ -32766,6 +32833,9 @@ export const Task: MessageCodec<Task> = {
           break;
         case 60:
           m.stopReason = r.string();
+          break;
+        case 900:
+          m.isStoppedForVolume = r.bool();
           break;
         case 61:
           m.isLost = r.bool();
@@ -33896,6 +33966,7 @@ export interface ManagerReport {
   readonly problems: readonly string[];
   readonly storeVersion: number;
   readonly gatewayPort?: number | undefined;
+  readonly gatewayProblem?: GatewayProblem | undefined;
 }
 export const ManagerReport: MessageCodec<ManagerReport> = {
   typeName: 'tessera.v1.ManagerReport',
@@ -33923,6 +33994,7 @@ export const ManagerReport: MessageCodec<ManagerReport> = {
     { name: 'problems', number: 21, type: 'string', shape: 'list' },
     { name: 'storeVersion', number: 30, type: 'uint32', shape: 'one' },
     { name: 'gatewayPort', number: 35, type: 'uint32', shape: 'one' },
+    { name: 'gatewayProblem', number: 900, type: 'object', shape: 'one', message: (): MessageCodec<never> => GatewayProblem as MessageCodec<never> },
   ],
   create(init) {
     return { nodeId: '', hostname: '', address: '', raftId: 0, isVoter: false, state: 0, term: 0, leaderNodeId: '', commitIndex: 0, appliedIndex: 0, lastIndex: 0, logBytes: 0, snapshotBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, fsyncMedianMs: 0, fsyncLastMs: 0, version: '', members: [], lagEntries: 0, problems: [], storeVersion: 0, ...init };
@@ -33951,6 +34023,7 @@ export const ManagerReport: MessageCodec<ManagerReport> = {
     for (const v of m.problems) w.uint32(170).string(v);
     if (m.storeVersion !== 0) w.uint32(240).uint32(m.storeVersion);
     if (m.gatewayPort !== undefined) w.uint32(280).uint32(m.gatewayPort);
+    if (m.gatewayProblem !== undefined) GatewayProblem.write(m.gatewayProblem, w.uint32(7202).fork()).ldelim();
     const unknown = (m as Extended)[unknownFields];
     if (unknown !== undefined) w.raw(unknown.bytes);
     return w;
@@ -34032,6 +34105,9 @@ export const ManagerReport: MessageCodec<ManagerReport> = {
         case 35:
           m.gatewayPort = r.uint32();
           break;
+        case 900:
+          m.gatewayProblem = GatewayProblem.read(r, r.uint32() + r.pos);
+          break;
         default:
           keepUnknown(m as Extended, r, tag);
       }
@@ -34041,6 +34117,52 @@ export const ManagerReport: MessageCodec<ManagerReport> = {
   decode(bytes) {
     const r = Reader.create(bytes);
     return ManagerReport.read(r, r.len);
+  },
+};
+
+export interface GatewayProblem {
+  readonly port: number;
+  readonly text: string;
+}
+export const GatewayProblem: MessageCodec<GatewayProblem> = {
+  typeName: 'tessera.v1.GatewayProblem',
+  fields: [
+    { name: 'port', number: 1, type: 'uint32', shape: 'one' },
+    { name: 'text', number: 2, type: 'string', shape: 'one' },
+  ],
+  create(init) {
+    return { port: 0, text: '', ...init };
+  },
+  write(m, w) {
+    if (m.port !== 0) w.uint32(8).uint32(m.port);
+    if (m.text !== '') w.uint32(18).string(m.text);
+    const unknown = (m as Extended)[unknownFields];
+    if (unknown !== undefined) w.raw(unknown.bytes);
+    return w;
+  },
+  encode(m) {
+    return encoded(GatewayProblem.write, m);
+  },
+  read(r, end) {
+    const m = GatewayProblem.create() as Mutable<GatewayProblem>;
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag >>> 3) {
+        case 1:
+          m.port = r.uint32();
+          break;
+        case 2:
+          m.text = r.string();
+          break;
+        default:
+          keepUnknown(m as Extended, r, tag);
+      }
+    }
+    return m as GatewayProblem;
+  },
+  decode(bytes) {
+    const r = Reader.create(bytes);
+    return GatewayProblem.read(r, r.len);
   },
 };
 

@@ -1,5 +1,5 @@
-/** Tasks with marker strings in what other stacks and viewers must not see. */
-import { Task, TaskState, TaskStatus } from '#proto';
+/** Tasks and updates with marker strings in what other stacks and viewers must not see. */
+import { Task, TaskState, TaskStatus, UpdateState, UpdateStatus } from '#proto';
 import type { Service } from '#proto';
 import { completed } from './every-method.ts';
 
@@ -61,4 +61,20 @@ export function tasksOf({ id, spec, specVersion }: Service, stack: string, other
       status: status({ state: TaskState.RUNNING, containers: [container] }),
     }),
   ];
+}
+
+/** Every field that can quote a task does. */
+export function pausedUpdateOf(
+  { specVersion }: Service,
+  stack: string,
+  other: string,
+): UpdateStatus {
+  const failure = `${stack}-output, preempted by ${other}_web.1`;
+  return UpdateStatus.create({
+    state: UpdateState.PAUSED,
+    specVersion,
+    message: `update paused after a failure: ${failure}`,
+    cause: failure,
+    pause: { isByUser: false, failure },
+  });
 }

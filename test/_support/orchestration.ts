@@ -17,6 +17,8 @@ import { VirtualClock } from './virtual-clock.ts';
 export interface OrchestrationWorldOptions {
   readonly seed?: number;
   readonly commitDelayMs?: number;
+  /** Turns on the version gate. */
+  readonly isGated?: boolean;
   /** What happens to each proposal; default: all are committed. */
   readonly fate?: () => ProposalFate;
 }
@@ -87,6 +89,7 @@ export class OrchestrationWorld {
     const { store } = makeTestStore({
       clock: this.clock,
       commitDelayMs: options.commitDelayMs ?? 1,
+      ...(options.isGated === true ? { storeVersion } : {}),
       wrap: (inner) => (fate === undefined ? inner : new FaultyReplicator(inner, fate)),
       check: (table, old, next) => {
         if (table === 'task' && old !== undefined && next !== undefined)

@@ -3,7 +3,7 @@ import { clusterImages, findImage, imagesNamed } from '#client/images/cluster-im
 import type { ClusterImage, FoundImage } from '#client/images/cluster-images';
 import { imageHistory, inspectImage, repositoryNames } from '#client/images/read-image';
 import { ClusterError } from '#lib';
-import { ControlService } from '#proto';
+import { ControlService, isImageMissing } from '#proto';
 import { conflict, unsupported } from '../http/errors.ts';
 import { json } from '../http/reply.ts';
 import type { DockerRequest, Routes } from '../http/route.ts';
@@ -72,7 +72,7 @@ async function removeImage(request: DockerRequest): Promise<readonly object[]> {
     const removal = { image: name, nodeRefs, force };
     const { results } = await connection.call(ControlService.removeImage, removal);
     // Removing the last tag of an image also removes its other names.
-    const failed = results.find(({ error }) => error !== '' && !error.startsWith('no image'));
+    const failed = results.find((one) => one.error !== '' && !isImageMissing(one));
     if (failed !== undefined)
       throw conflict(
         `conflict: unable to remove ${name} on ${failed.nodeHostname}: ${failed.error}`,

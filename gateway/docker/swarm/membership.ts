@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { hasCode } from '#lib';
 import type { Ms } from '#lib';
-import { ClusterSpec, ControlService, LocalService, NetworkDefaults } from '#proto';
+import { ClusterSpec, ControlService, LocalService, NetworkDefaults, quorumKeptText } from '#proto';
 import { HttpError } from '../../errors.ts';
 import { badRequest, replacing } from '../http/errors.ts';
 import { empty, json } from '../http/reply.ts';
@@ -91,11 +91,12 @@ async function forceNewCluster({ connection }: DockerRequest, given: Init): Prom
   // docker has no flag for separating a manager from others that work. A sole manager has no others.
   const status = await connection.call(ControlService.getClusterStatus).catch(() => undefined);
   const force = status?.managers.length === 1 && status.voters === 1;
+  const forcing = "run 'tsctl init --force-new-cluster --force'";
   const answer = await replacing(
     connection.call(LocalService.init, { forceNewCluster: true, force }, limits),
     'FAILED_PRECONDITION',
-    ({ message }) =>
-      badRequest(message.replace('use --force ', "run 'tsctl init --force-new-cluster --force' ")),
+    ({ message, details }) =>
+      badRequest('votersReached' in details ? quorumKeptText(details, forcing) : message),
   );
   const { advertiseAddress, listenAddress } = hostOf(given);
   const present = [answer.advertiseAddress, answer.advertiseAddress.replace(/:\d+$/, ''), ''];

@@ -22,6 +22,7 @@ import type {
   StackRevision,
   Task,
   TaskSpec,
+  UpdateStatus,
   Volume,
   VolumeSpec,
 } from '#proto';
@@ -193,15 +194,21 @@ const rewriteStatus = <T extends { readonly message: string }>(
   rewrite: Rewrite,
 ): T | undefined => status && { ...status, message: rewrite(status.message) };
 
+const rewriteUpdate = (status: UpdateStatus, rewrite: Rewrite): UpdateStatus => ({
+  ...status,
+  message: afterColon(status.message, rewrite),
+  cause: status.cause && rewrite(status.cause),
+  pause: status.pause && { ...status.pause, failure: rewrite(status.pause.failure) },
+});
+
 /** By table: the object with every message rewritten that can come from a node. */
 export const withMessages = {
   service(service: Service, rewrite: Rewrite): Service {
     const { updateStatus, jobStatus } = service;
     if (updateStatus === undefined && jobStatus === undefined) return service;
-    const quoting: Rewrite = (message) => afterColon(message, rewrite);
     return {
       ...service,
-      updateStatus: rewriteStatus(updateStatus, quoting),
+      updateStatus: updateStatus && rewriteUpdate(updateStatus, rewrite),
       jobStatus: jobStatus && {
         ...jobStatus,
         runs: jobStatus.runs.map((run) => ({ ...run, message: rewrite(run.message) })),

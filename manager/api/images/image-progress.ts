@@ -1,5 +1,5 @@
 /** Sends one image request to several nodes, and merges their progress. */
-import { hasCode, messageOf } from '#lib';
+import { ClusterError, hasCode, messageOf } from '#lib';
 import { ImageProgress, isNodeAway } from '#proto';
 import type { Node } from '#proto';
 import { Channel, abortWith, printable } from '../../base/agent-requests/index.ts';
@@ -20,6 +20,7 @@ function failure(node: Node, image: string, error: unknown): ImageProgress {
     image,
     isDone: true,
     error: messageOf(error),
+    errorCode: error instanceof ClusterError ? error.code : undefined,
   });
 }
 

@@ -1,6 +1,8 @@
 /** The state of a service's update. */
-import { UpdateState } from '#proto';
+import { UpdateState, pauseOf } from '#proto';
 import type { Service } from '#proto';
+import type { ReadTransaction } from '../../store/types.ts';
+import { isKnownToAll } from '../../store/version-gate.ts';
 
 /** The update state for the service's current spec. */
 export function updateStateOf(service: Service): UpdateState {
@@ -25,11 +27,13 @@ export function isUpdatePaused(service: Service): boolean {
   return state === UpdateState.PAUSED || state === UpdateState.ROLLBACK_PAUSED;
 }
 
-const byUser = 'paused by the user';
-
-/** The message of an update that a user has paused; `what`: "update" or "rollback". */
-export const pausedByUser = (what: string): string => `${what} ${byUser}`;
-
 export function isPausedByUser({ updateStatus }: Service): boolean {
-  return updateStatus?.message.endsWith(byUser) === true;
+  return updateStatus !== undefined && pauseOf(updateStatus).isByUser;
+}
+
+/** An older manager would keep `pause` when it resumes the update, and so misstate the next pause. */
+export function withStorablePause(tx: ReadTransaction, service: Service): Service {
+  const { updateStatus } = service;
+  if (updateStatus?.pause === undefined || isKnownToAll(tx, 'UpdateStatus.pause')) return service;
+  return { ...service, updateStatus: { ...updateStatus, pause: undefined } };
 }

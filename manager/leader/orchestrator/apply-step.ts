@@ -10,6 +10,7 @@ import { isHalted } from '../../base/tasks/halted.ts';
 import { isCompletion } from '../../base/tasks/standalone.ts';
 import { isSame } from '../../base/tasks/task-comparer.ts';
 import { isStopped, isWanted, statusWith } from '../../base/tasks/task-state.ts';
+import { withStorablePause } from '../../base/tasks/update-state.ts';
 import { withoutTakenRoutes } from '../../ingress/restored-routes.ts';
 
 function isStillValid(tx: ReadTransaction, step: Step): boolean {
@@ -67,7 +68,7 @@ function applyChange(tx: WriteTransaction, serviceId: string, change: Change): v
         withoutSecondRun(tx, withoutTakenRoutes(tx, next)),
         next.updateStatus?.startedAtMs ?? 0,
       );
-    else tx.update('service', next);
+    else tx.update('service', withStorablePause(tx, next));
     return;
   }
   const task = tx.get('task', change.taskId);
@@ -77,9 +78,15 @@ function applyChange(tx: WriteTransaction, serviceId: string, change: Change): v
     return;
   }
   if (task.desiredState >= change.state) return;
-  const { message } = change;
+  const { message, isForVolume } = change;
   // The first reason stays, and a task that has ended has its own.
   const isExplained = message !== '' && isWanted(task) && !isStopped(task);
-  const reason = isExplained ? { status: statusWith(task, { message }), stopReason: message } : {};
+  const reason = isExplained
+    ? {
+        status: statusWith(task, { message }),
+        stopReason: message,
+        isStoppedForVolume: isForVolume,
+      }
+    : {};
   tx.update('task', { ...task, desiredState: change.state, ...reason });
 }

@@ -8,7 +8,7 @@ import { passesAddresses, replacementsOf } from './lost-tasks.ts';
 import { newTask, runNow } from './new-task.ts';
 import { never } from './plan.ts';
 import type { Change, PlanContext } from './plan.ts';
-import { decideRestart, delayedUntilMs, volumeStopReason } from './restart.ts';
+import { decideRestart, delayedUntilMs } from './restart.ts';
 import { pastTime } from '../../base/tasks/past-time.ts';
 import { isGlobal, restartConfigOf, tolerationsOf } from '../../base/tasks/service-config.ts';
 import { membersOf } from '../../base/tasks/slot.ts';
@@ -41,6 +41,7 @@ type NodeVerdict =
   | { readonly kind: 'stay' }
   | { readonly kind: 'later'; readonly recheckAtMs: Ms; readonly isForBudget: boolean }
   | { readonly kind: 'leave'; readonly message: string; readonly isForBudget: boolean }
+  | { readonly kind: 'stop-for-volume' }
   | LostVerdict;
 
 /** It leaves when its replacement is prepared, or at `recheckAtMs`. */
@@ -103,7 +104,7 @@ function judgeNode(context: PlanContext, service: Service, task: Task): NodeVerd
   if (node.status?.state === NodeState.DOWN) return judgeDownNode(context, service, task, node);
   const volumes = task.volumes.length === 0 ? undefined : context.volumeVerdict?.(task);
   if (volumes === 'gone') return leave('the data of its volume was replaced');
-  if (volumes === 'stop') return leave(volumeStopReason, true);
+  if (volumes === 'stop') return { kind: 'stop-for-volume' };
   const isDrained = node.spec?.availability === Availability.DRAIN;
   if (!isDrained && volumes !== 'leave') return stay;
   // Its data is copied first, while it runs.
@@ -185,6 +186,18 @@ export function planSlot(
       continue;
     }
     const verdict = judgeNode(context, service, task);
+    if (verdict.kind === 'stop-for-volume') {
+      context.budgets.take(task);
+      const message = 'its volume is being restored or converted';
+      changes.push({
+        kind: 'desire',
+        taskId: task.id,
+        state: TaskState.SHUTDOWN,
+        message,
+        isForVolume: true,
+      });
+      continue;
+    }
     if (verdict.kind === 'leave') {
       if (verdict.isForBudget) context.budgets.take(task);
       changes.push(desire(task, TaskState.SHUTDOWN, verdict.message));

@@ -6,7 +6,7 @@
 import { assertNever, shortId } from '#lib';
 import type { Ms } from '#lib';
 import { CanaryState, FailureAction, NodeState, TaskState, UpdateState } from '#proto';
-import { containerRestartCount, localRestartsText } from '#proto';
+import { containerRestartCount, localRestartsText, pauseOf } from '#proto';
 import { UpdateStatus } from '#proto';
 import type { CanaryCounts, Service, ServiceSpec, Task, UpdateConfig } from '#proto';
 import { kindLabel } from '#spec/namespace';
@@ -134,8 +134,8 @@ function failureOf({ failed, totalCount }: Progress, config: UpdateConfig): Task
 function planWaiting(context: PlanContext, input: UpdateInput, config: UpdateConfig): Plan {
   const { service } = input;
   const failure = failureOf(measure(context, input, { ...config, monitorMs: Infinity }), config);
-  const isNoted =
-    failure === undefined || service.updateStatus?.message.endsWith(reasonOf(failure)) === true;
+  const noted = service.updateStatus && pauseOf(service.updateStatus).failure;
+  const isNoted = failure === undefined || noted === reasonOf(failure);
   const end = isNoted ? undefined : failed(context, service, config, false, failure);
   return end === undefined ? emptyPlan : { ...emptyPlan, steps: [end] };
 }
@@ -257,7 +257,12 @@ function giveUpTask(slot: Slot, task: Task): Change {
 
 function withStatus(service: Service, status: Partial<UpdateStatus>): Step {
   const present = service.updateStatus ?? UpdateStatus.create();
-  const updateStatus = { ...present, specVersion: service.specVersion, ...status };
+  const updateStatus = {
+    ...present,
+    specVersion: service.specVersion,
+    pause: undefined,
+    ...status,
+  };
   return stepOf(service, [{ kind: 'service', set: { updateStatus } }]);
 }
 
@@ -308,7 +313,12 @@ function failed(
 ): Step | undefined {
   const why = reasonOf(failure);
   const paused = (state: UpdateState, what: string): Step =>
-    withStatus(service, { state, completedAtMs: 0, message: `${what} after a failure: ${why}` });
+    withStatus(service, {
+      state,
+      completedAtMs: 0,
+      message: `${what} after a failure: ${why}`,
+      pause: { isByUser: false, failure: why },
+    });
   if (config.failureAction === FailureAction.CONTINUE) return undefined;
   // A failed rollback is never rolled back.
   if (isRollback) return paused(UpdateState.ROLLBACK_PAUSED, 'rollback paused');

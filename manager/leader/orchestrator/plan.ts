@@ -43,6 +43,8 @@ export type Change =
       readonly state: TaskState;
       /** Reason, written to the task status and as its stop reason if not empty. */
       readonly message: string;
+      /** Sets `Task.isStoppedForVolume` with the reason. */
+      readonly isForVolume?: true;
     }
   /** Sets `Task.isLost`. */
   | { readonly kind: 'lost'; readonly taskId: string; readonly isLost: boolean }

@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '#lib';
 import type { Ms, Random } from '#lib';
-import { RestartCondition, stableAfterMs, TaskState } from '#proto';
+import { RestartCondition, TaskState, isStoppedForVolume, stableAfterMs } from '#proto';
 import type { Task } from '#proto';
 import { restartConfigOf } from '../../base/tasks/service-config.ts';
 import type { RestartConfig } from '../../base/tasks/service-config.ts';
@@ -75,14 +75,11 @@ function attemptCount(tasks: readonly Task[], last: Task, config: RestartConfig)
   return byNodes.reduce((sum, count) => sum + count, ended.length);
 }
 
-/** Why a task is stopped while its volume's data is replaced. It starts again afterwards, whatever its policy. */
-export const volumeStopReason = 'its volume is being restored or converted';
-
 /** Whether a task that ended on its own gets no successor. `tasks`: all tasks of its slot. */
 export function isGivenUp(tasks: readonly Task[], last: Task, config: RestartConfig): boolean {
   const { condition, attemptsMax } = config;
   if (last.preemptedBy !== undefined) return false;
-  if (last.stopReason === volumeStopReason && !isEndedByItself(last)) return false;
+  if (isStoppedForVolume(last) && !isEndedByItself(last)) return false;
   if (condition === RestartCondition.NONE) return true;
   if (condition === RestartCondition.ON_FAILURE && stateOf(last) === TaskState.COMPLETE)
     return true;

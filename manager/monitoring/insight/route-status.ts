@@ -6,8 +6,9 @@ import {
   IngressNode,
   ListRoutesResponse,
   NodeState,
-  redactedText,
   RouteStatus,
+  redactedText,
+  subjectOf,
 } from '#proto';
 import type { Endpoint, ListRoutesRequest, Node, Route, RouteProbe, Service, Task } from '#proto';
 import { holdersOf, textOf } from '../../ingress/addresses/holders.ts';
@@ -127,15 +128,14 @@ function withoutSecrets(route: Route): Route {
   };
 }
 
-/** What nodes report against single routes and certificates, by the subject that agent/ingress/problems.ts begins with. */
+/** What nodes report against single routes and certificates, by code and subject. */
 function reportedProblems(tx: ReadTransaction): ReadonlyMap<string, RouteStatus['problems']> {
   const all = [...tx.list('node')]
     .filter(isReady)
     .flatMap(({ id, description }) =>
       (description?.problems ?? []).map((problem) => ({ nodeId: id, problem })),
     );
-  const subject = /^the (?:route|certificate for) \S+/;
-  return Map.groupBy(all, ({ problem }) => subject.exec(problem.what)?.[0] ?? '');
+  return Map.groupBy(all, ({ problem }) => `${problem.code} ${subjectOf(problem)}`);
 }
 
 /** Why the service that routes ask for forward auth cannot answer; empty if it can. */
@@ -189,10 +189,7 @@ export function listRoutes(
   const byAuthServer = new Map<string, RouteStatus['problems']>();
   const routes = page.map(({ route, service }) => {
     const { host, path, isPlainHttp } = route;
-    const subjects = [
-      `the route ${host}${path}`,
-      ...(isPlainHttp ? [] : [`the certificate for ${host}`]),
-    ];
+    const subjects = [`route ${host}${path}`, ...(isPlainHttp ? [] : [`certificate ${host}`])];
     const server = authServerOf(route)?.name;
     const ofAuth =
       server === undefined

@@ -8,7 +8,7 @@ import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { stoppedNote } from '../../base/tasks/halted.ts';
 import { isJob } from '../../base/tasks/job-config.ts';
 import { isWanted } from '../../base/tasks/task-state.ts';
-import { pausedByUser, updateStateOf } from '../../base/tasks/update-state.ts';
+import { updateStateOf, withStorablePause } from '../../base/tasks/update-state.ts';
 
 const refused = (message: string): ClusterError => new ClusterError('FAILED_PRECONDITION', message);
 
@@ -31,7 +31,8 @@ export function pausedStatus(tx: ReadTransaction, service: Service): UpdateStatu
     ...(isWaiting ? {} : service.updateStatus),
     state: isRollback ? UpdateState.ROLLBACK_PAUSED : UpdateState.PAUSED,
     specVersion: service.specVersion,
-    message: pausedByUser(isRollback ? 'rollback' : 'update'),
+    message: `${isRollback ? 'rollback' : 'update'} paused by the user`,
+    pause: { isByUser: true, failure: '' },
   });
 }
 
@@ -59,6 +60,7 @@ export function resumedStatus(service: Service, isPromotion: boolean, nowMs: num
     state: isRollback ? UpdateState.ROLLBACK_STARTED : UpdateState.UPDATING,
     message: `${isRollback ? 'rollback' : 'update'} in progress`,
     resumedAtMs: nowMs,
+    pause: undefined,
     ...(isPromotion ? { canary: CanaryState.PROMOTED } : {}),
   };
 }
@@ -74,7 +76,7 @@ export function changeUpdateStatus(
     throw refused(`service ${service.spec?.name ?? ''} is being removed: nothing to update`);
   const updateStatus = next(tx, service);
   if (updateStatus === undefined) return service;
-  tx.update('service', { ...service, updateStatus });
+  tx.update('service', withStorablePause(tx, { ...service, updateStatus }));
   return service.id;
 }
 

@@ -143,6 +143,10 @@ for (const cli of cliVersions)
     const role = (): Promise<string> => run(two, 'info -f {{.Swarm.ControlAvailable}}');
     t.regex(await run(one, 'node promote host2'), /promoted/);
     await poll('host2 is a manager', async () => (await run(two, 'node ls')).includes('Reachable'));
+    t.regex(
+      await run(one, 'swarm init --force-new-cluster'),
+      /^failed: .*\d of \d managers .* or run 'tsctl init --force-new-cluster --force' to separate/,
+    );
     t.regex(await run(one, 'node demote host2'), /demoted/);
     await poll('host2 is a worker', async () => (await role()) === 'false');
 

@@ -29,8 +29,6 @@ import {
   UsageKind,
   UsageSeries,
   TaskStatus,
-  UpdateState,
-  UpdateStatus,
   UpdateServiceRequest,
   WatchRequest,
   redactedText,
@@ -44,7 +42,7 @@ import { completed, everyMethod, inStack, namesIn, outcomeOf } from '#test/_supp
 import type { Outcome, Refs } from '#test/_support/every-method';
 import { FakeWorker } from '#test/_support/fake-worker';
 import { manualClock } from '#test/_support/manual-clock';
-import { tasksOf } from '#test/_support/marked-tasks';
+import { pausedUpdateOf, tasksOf } from '#test/_support/marked-tasks';
 
 const { VIEWER, OPERATOR, DEPLOYER, ADMIN } = Role;
 const root = aCall();
@@ -146,10 +144,7 @@ async function twoStacks(options: TestControlOptions = {}) {
       const [service, stack] = [tx.serviceByName(`${name}_web`), tx.byName('stack', name)];
       if (service === undefined || stack === undefined) throw new Error(`no stack ${name}`);
       for (const task of tasksOf(service, name, other)) tx.create('task', task);
-      const message = `update paused after a failure: ${name}-output, preempted by ${other}_web.1`;
-      const { specVersion } = service;
-      const updateStatus = UpdateStatus.create({ state: UpdateState.PAUSED, specVersion, message });
-      tx.update('service', { ...service, updateStatus });
+      tx.update('service', { ...service, updateStatus: pausedUpdateOf(service, name, other) });
       tx.update('stack', { ...stack, status: StackStatus.create({ message: `${name}-output` }) });
     }
   });

@@ -196,6 +196,7 @@ test('removing an image reports the result of each node', async (t) => {
     'host1 ',
     'host2 web is in use',
   ]);
+  t.is(results.find(({ error }) => error !== '')?.errorCode, 'IN_USE');
 });
 
 test('invalid image names are refused before any node is contacted', async (t) => {

@@ -3,7 +3,7 @@
  * next attempt, and for a day at most once the previous version runs again. Pure.
  */
 import type { Ms } from '#lib';
-import { StackState, UpdateState } from '#proto';
+import { StackState, UpdateState, pauseOf } from '#proto';
 import type { Service, Stack } from '#proto';
 import { stackLabel } from '#scheduler';
 import type { ReadTransaction } from '../../../store/types.ts';
@@ -62,7 +62,7 @@ export function updateFailed(
   const name = spec?.name ?? '';
   const occurrence = String(service.specVersion);
   const logs = `see 'tsctl service logs ${name}'`;
-  if (isUpdatePaused(service) && status.message.includes(' after a failure: '))
+  if (isUpdatePaused(service) && pauseOf(status).failure !== '')
     return {
       condition: {
         isCritical: true,
