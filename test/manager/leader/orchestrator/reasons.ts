@@ -5,7 +5,11 @@ import { TaskVolume, UpdateConfig, UpdateState, VolumeOperation, pauseOf } from 
 import { Cluster, UpdateStatus } from '#proto';
 import type { Service, ServiceSpec } from '#proto';
 import { withSpec } from '#manager/workloads/services/next-service';
-import { changeUpdateStatus, pausedStatus, resumedStatus } from '#manager/workloads/services/update-status';
+import {
+  changeUpdateStatus,
+  pausedStatus,
+  resumedStatus,
+} from '#manager/workloads/services/update-status';
 import { aServiceOf, OrchestrationWorld } from '#test/_support/orchestration';
 import { aSizedVolume } from '#test/_support/sized-objects';
 

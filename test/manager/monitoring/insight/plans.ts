@@ -249,7 +249,14 @@ test('a service that waits only for one without tasks may be placed before the o
 test('a deployment would fail if the update of one of its services would be rolled back', async (t) => {
   const [sample] = fc.sample(shape, { numRuns: 1, seed: 1 });
   if (sample === undefined) throw new Error('no sample');
-  const plain = { isGlobal: false, replicas: 1, cpus: 1, zone: undefined, canary: 0, perNodeMax: 0 } as const;
+  const plain = {
+    isGlobal: false,
+    replicas: 1,
+    cpus: 1,
+    zone: undefined,
+    canary: 0,
+    perNodeMax: 0,
+  } as const;
   const one: Shape = { ...sample, ...plain, failureAction: FailureAction.ROLLBACK };
   const nodes = [{ cpus: 2, zone: 'a' as const }];
   const strategy = SchedulingStrategy.EVEN;
