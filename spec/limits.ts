@@ -105,7 +105,6 @@ export const limits = {
 export const portMax = 65_535;
 /** User and group ids of files. */
 export const idMax = 0xffff_fffe;
-export const oomScoreMax = 1_000;
 
 /** The highest priority a user may set; higher ones are reserved for the system. */
 export const userPriorityMax = 1_000_000_000;

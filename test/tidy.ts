@@ -229,7 +229,7 @@ test('the agent and the scheduler import only their parts of spec', (t) => {
   const parts: Readonly<Record<string, RegExp>> = {
     agent: /^#spec\/(?:template|stack-label$)/,
     scheduler:
-      /^#spec\/(?:placement\/constraint|service\/bound-address|template\/task-templates|stack-label|limits)$/,
+      /^#spec\/(?:placement\/(?:constraint|reserved-taints)|service\/bound-address|template\/task-templates|stack-label|limits)$/,
   };
   const wrong = inModules.filter(
     ({ file, target }) =>
@@ -249,7 +249,7 @@ test('spec and client use neither commander nor, outside *-io.ts, the globals of
 
 test('spec and client name no flags, except in whole tsctl commands', (t) => {
   // Managers send the errors of these checks through the API, to clients of any version.
-  const ofManagers = /^spec\/(?:validation\/|template\/task-templates)/;
+  const ofManagers = /^spec\/(?:catalogue\/|validation\/|template\/task-templates)/;
   const wrong = portable
     .filter((file) => !ofManagers.test(file) && !isAdapter(file))
     .flatMap((file) => {

@@ -1,22 +1,7 @@
-/** The help texts of the fields in spec/service/settings, by the flag as commander declares it. */
+/** The help texts of the flags with code of their own in spec/service/settings, by the flag as commander declares it. */
 
 /** Without a placeholder, a flag is boolean. */
 export const settingHelp: Readonly<Record<string, string>> = {
-  '--entrypoint <command>': "override the image's default entrypoint",
-  '-w, --workdir <dir>': 'working directory inside the container',
-  '-u, --user <user>': 'user name or UID, optionally with a group: USER[:GROUP]',
-  '--hostname <name>': 'container hostname',
-  '-t, --tty': 'allocate a pseudo-TTY',
-  '--expand-env':
-    'replace $(NAME) in variables, entrypoint and arguments with the value of that variable, also of a secret',
-  '--read-only': "mount the container's root filesystem as read-only",
-  '--stop-signal <signal>':
-    "signal to stop the container (default: the image's stop signal, or SIGTERM)",
-  '--stop-grace-period <duration>': 'time to wait before killing the container (default 10s)',
-  '--init': 'run an init process that forwards signals and reaps processes',
-  '--privileged': 'give extended privileges to the container (only on nodes that allow it)',
-  '--share-process-namespace': "let a task's containers see and signal each other's processes",
-  '--fs-group <gid>': 'add a group to the containers and give it their volumes, or none',
   '--docker-socket <role>':
     "serve Docker's API at /var/run/docker.sock, with a role for the stack or the cluster: viewer, operator, deployer, viewer:cluster, operator:cluster, deployer:cluster, admin, host or none; host is the node's own socket",
   '--health-cmd <command>':
@@ -28,14 +13,6 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--health-tcp <port>': 'check health with a TCP connection to this port',
   '--health-grpc <port[/service]>':
     'check health with the standard gRPC health service, e.g. 50051 or 50051/shop.Cart',
-  '--health-interval <duration>': 'time between health checks (default 30s)',
-  '--health-timeout <duration>': 'maximum time to allow one health check to run (default 30s)',
-  '--health-initial-delay <duration>':
-    'time before the first health check, in which the container counts as healthy (default 0s)',
-  '--health-start-period <duration>':
-    'start period during which failed checks are not counted (default 0s)',
-  '--health-start-interval <duration>': 'time between checks during the start period (default 5s)',
-  '--health-retries <n>': 'consecutive failures before a task is replaced (default 3)',
   '--no-healthcheck': "disable all health checks, including the image's",
   '--ready-cmd <command>':
     'shell command to run in the container to check readiness; a task only receives connections while it is ready',
@@ -43,100 +20,21 @@ export const settingHelp: Readonly<Record<string, string>> = {
   '--ready-https <[port]/path>': 'check readiness with an HTTPS request',
   '--ready-tcp <port>': 'check readiness with a TCP connection to this port',
   '--ready-grpc <port[/service]>': 'check readiness with the standard gRPC health service',
-  '--ready-interval <duration>': 'time between readiness checks (default 5s)',
-  '--ready-timeout <duration>': 'maximum time to allow one readiness check to run (default 5s)',
-  '--ready-initial-delay <duration>': 'time before the first readiness check (default 0s)',
-  '--ready-retries <n>':
-    'consecutive failures before a task stops receiving connections (default 3)',
-  '--ready-successes <n>': 'consecutive successes before a task receives connections (default 1)',
   '--startup-cmd <command>':
     'shell command that must succeed once in the container before health and readiness checks begin',
   '--startup-http <[port]/path>': 'check the start with an HTTP request, e.g. 8080/started',
   '--startup-https <[port]/path>': 'check the start with an HTTPS request',
   '--startup-tcp <port>': 'check the start with a TCP connection to this port',
   '--startup-grpc <port[/service]>': 'check the start with the standard gRPC health service',
-  '--startup-interval <duration>': 'time between startup checks (default 5s)',
-  '--startup-timeout <duration>': 'maximum time to allow one startup check to run (default 5s)',
-  '--startup-initial-delay <duration>': 'time before the first startup check (default 0s)',
-  '--startup-retries <n>': 'failed startup checks before a task is replaced (default 3)',
-  '--endpoint-mode <mode>': 'endpoint mode: vip or dnsrr (default vip)',
-  '--session-affinity <duration>':
-    'how long to keep routing a client to the same task; 0 = off (default 0)',
-  '--domainname <name>': "domain that follows the hostname in 'hostname -f'",
-  '--limit-cpu <cpus>': 'limit CPUs, e.g. 0.5',
-  '--limit-memory <bytes>': 'limit memory, e.g. 64m or 1GiB',
-  '--reserve-cpu <cpus>': 'reserve CPUs, e.g. 0.5',
-  '--reserve-memory <bytes>': 'reserve memory, e.g. 64m or 1GiB',
-  '--limit-pids <n>': 'maximum number of processes; 0 = unlimited (default 0)',
-  '--reserve-pids <n>': 'number of processes to reserve',
-  '--memory-swap <bytes>':
-    'limit for memory plus swap, used with --limit-memory; -1 = unlimited (default: twice the memory limit)',
-  '--oom-score-adj <n>': 'OOM score adjustment, -1000 to 1000 (default 0)',
   '--replicas <n>': 'number of tasks (default 1)',
   '--autoscale <fields>':
     'let the load decide the number of tasks, e.g. min=2,max=10,cpu=60%; other fields are memory, requests (in flight per task), idle (with min=0), down-window, up-window',
   '--no-autoscale': 'turn autoscaling off, and keep the current number of tasks',
-  '--replicas-max-per-node <n>': 'maximum number of tasks per node; 0 = unlimited (default 0)',
-  '--priority <n>':
-    'scheduling priority; tasks with a higher priority are scheduled first (default 0)',
-  '--preemption-policy <policy>':
-    'which tasks this service may preempt: lower-priority or never (default lower-priority)',
   '--max-unavailable <n|n%>':
     'disruption budget: maximum number of tasks that may be unavailable during drains, preemption and rebalancing; none = no budget',
-  '--on-volume-loss <action>':
-    "action when a volume's node is lost: wait, standby or empty; after a minute, the last two start the task elsewhere, with the standby copy or an empty volume (default wait)",
-  '--start-order <order>':
-    'start order of slots: parallel or ordered; with ordered, each waits until all lower slots are ready (default parallel)',
-  '--at-most-one':
-    'never run two tasks in the same slot at once; tasks on a lost node are replaced after about a minute',
-  '--restart-condition <when>': 'when to restart: any, on-failure or none (default any)',
-  '--restart-delay <duration>':
-    'initial delay before a restart; doubles with each consecutive failure (default 1s)',
-  '--restart-max-delay <duration>': 'maximum delay between restarts (default 1m)',
-  '--restart-max-attempts <n>':
-    'maximum number of restarts before giving up; 0 = unlimited (default 0)',
-  '--restart-window <duration>':
-    'window in which restarts are counted; 0 = since the last update (default 0)',
-  '--update-canary <n>':
-    "number of tasks to replace before waiting for 'service promote' (default 0: do not wait)",
-  '--update-canary-percent <n>':
-    'percentage of the requests to routes for the canary tasks; rolls back if they fail more often than the others (default 0: off)',
-  '--update-parallelism <n>':
-    'maximum number of tasks replaced simultaneously; 0 = all at once (default 1)',
-  '--update-delay <duration>': 'delay between updates (default 0s)',
-  '--update-monitor <duration>': 'time to monitor each new task for failure (default 5s)',
-  '--update-start-timeout <duration>':
-    'maximum time for a started task to reach RUNNING, in addition to --health-start-period (default 10m)',
-  '--update-max-failure-ratio <ratio>': 'failure rate to tolerate, 0 to 1 (default 0)',
-  '--update-order <order>':
-    'update order: stop-first or start-first (default stop-first; with a route start-first where possible)',
-  '--update-failure-action <action>':
-    'action on update failure: pause, continue or rollback (default pause; with a route rollback)',
-  '--rollback-parallelism <n>':
-    'maximum number of tasks replaced simultaneously; 0 = all at once (default 1)',
-  '--rollback-delay <duration>': 'delay between rollbacks (default 0s)',
-  '--rollback-monitor <duration>': 'time to monitor each new task for failure (default 5s)',
-  '--rollback-start-timeout <duration>':
-    'maximum time for a started task to reach RUNNING, in addition to --health-start-period (default 10m)',
-  '--rollback-max-failure-ratio <ratio>': 'failure rate to tolerate, 0 to 1 (default 0)',
-  '--rollback-order <order>':
-    'rollback order: stop-first or start-first (default stop-first; with a route start-first where possible)',
-  '--rollback-failure-action <action>':
-    'action on rollback failure: pause or continue (default pause)',
   '--max-concurrent <n>': 'maximum number of tasks to run concurrently (default: --replicas)',
-  '--backoff-limit <n>':
-    'number of task failures to tolerate before the job fails (default 6, or --replicas if higher)',
-  '--deadline <duration>':
-    'maximum time for the job to complete before it fails; 0 = no limit (default 0)',
-  '--ttl <duration>': 'remove the job this long after it finishes (default: never)',
   '--schedule <cron>':
     "cron schedule for the job, e.g. '0 3 * * *' or @daily; '' = run immediately",
-  '--timezone <name>': 'time zone for the schedule, e.g. Europe/Paris (default UTC)',
-  '--concurrency <policy>':
-    'what to do if the previous run is still in progress: allow, forbid or replace; forbid skips the new run (default allow)',
-  '--starting-deadline <duration>': 'how late a scheduled run may start; 0 = no limit (default 0)',
-  '--completed-runs-kept <n>': 'number of completed scheduled runs to keep (default 3)',
-  '--failed-runs-kept <n>': 'number of failed scheduled runs to keep (default 1)',
 };
 
 /** For the flag of `create`, and for -add and -rm of `update`. */

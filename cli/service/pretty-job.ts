@@ -3,7 +3,8 @@ import { ConcurrencyPolicyNames, JobRunStateNames } from '#proto';
 import type { JobRun, Service, ServiceCounts, ServiceSpec } from '#proto';
 import { section, word } from '../output/pretty-sections.ts';
 import type { Line } from '../output/pretty-sections.ts';
-import { shortDuration } from '#spec/units';
+import { job } from '#spec/catalogue/jobs';
+import { labelledValues } from '#spec/catalogue/settings';
 
 /** The value of --mode. */
 export function modeName(spec: ServiceSpec | undefined): string {
@@ -34,16 +35,14 @@ function runLine(run: JobRun): Line {
 
 export function jobSections({ spec, jobStatus }: Service): readonly string[] {
   if (jobStatus === undefined) return [];
-  const { backoffLimit, deadlineMs = 0, ttlMs, schedule } = spec?.job ?? {};
+  const schedule = spec?.job?.schedule;
   const mode = spec?.mode;
   const atOnce = mode?.kind === 'replicatedJob' ? mode.replicatedJob.maxConcurrent : 0;
   const skipped = jobStatus.skippedAtMs;
   return [
     ...section('Job', [
       ['Max concurrent', atOnce === 0 ? '' : String(atOnce)],
-      ['Back-off limit', backoffLimit === undefined ? '' : String(backoffLimit)],
-      ['Deadline', deadlineMs === 0 ? '' : shortDuration(deadlineMs)],
-      ['TTL', ttlMs === undefined ? '' : shortDuration(ttlMs)],
+      ...labelledValues(job, spec?.job),
       ...jobStatus.runs.toReversed().map(runLine),
     ]),
     ...(schedule === undefined

@@ -3,15 +3,20 @@ import { humanMemory } from '#lib';
 import { FailureActionNames, MountKindNames, filesOf, payloadVariablesOf } from '#proto';
 import { fieldsOfStorage } from '#spec/volume-storage';
 import { dockerSocketText } from '#proto';
-import { RestartConditionNames, UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
+import { UpdateOrderNames, UpdateState, UpdateStateNames } from '#proto';
 import type {
   ContainerSpec,
   DisruptionConfig,
   HealthCheck,
-  Resources,
+  ResourceRequirements,
   Service,
   UpdateConfig,
 } from '#proto';
+import { container as containerTable } from '#spec/catalogue/container';
+import { placement as placementTable } from '#spec/catalogue/placement';
+import { resources as resourcesTable } from '#spec/catalogue/resources';
+import { labelledValues } from '#spec/catalogue/settings';
+import { restart, task } from '#spec/catalogue/task';
 import { imageWithDigest } from '#spec/service/image-digest';
 import { jobSections, modeName } from './pretty-job.ts';
 import { networkSections } from './pretty-attachments.ts';
@@ -55,14 +60,12 @@ function updateSection(
   ]);
 }
 
-function resourceLines(side: string, resources: Resources | undefined): Line[] {
-  if (resources === undefined) return [];
-  const { cpuNano, memoryBytes, pids, generic } = resources;
+function resourceLines({ reservations, limits }: Partial<ResourceRequirements> = {}): Line[] {
   return [
-    [`${side} CPU`, cpuNano === 0 ? '' : String(cpuNano / 1e9)],
-    [`${side} memory`, memoryBytes === 0 ? '' : humanMemory(memoryBytes)],
-    [`${side} pids`, pids === 0 ? '' : String(pids)],
-    [`${side} resources`, genericText(generic)],
+    ...labelledValues(resourcesTable.rows.reservations, reservations),
+    ['Reserved resources', genericText(reservations?.generic ?? {})],
+    ...labelledValues(resourcesTable.rows.limits, limits),
+    ['Limit resources', genericText(limits?.generic ?? {})],
   ];
 }
 
@@ -78,24 +81,15 @@ function containerSection(service: Service): string[] {
       ['Command', container.command.join(' ')],
       ['Args', container.args.join(' ')],
       ['Env', container.env.join(' ')],
-      ['Expand env', container.expandsVariables ? 'yes' : ''],
-      ['Dir', container.workingDirectory],
-      ['User', container.user],
-      ['Read-only', container.isReadOnly ? 'yes' : ''],
+      ...labelledValues(containerTable, container),
       ['Capabilities', capabilities(container.capabilityAdd, container.capabilityDrop)],
       ...runtimeLines(container),
-      ...resourceLines('Reserved', container.resources?.reservations),
-      ...resourceLines('Limit', container.resources?.limits),
+      ...resourceLines(container.resources),
       ['Startup check', healthWord(container.startup)],
       ['Health check', healthWord(container.health)],
       ['Readiness check', healthWord(container.readiness)],
       ...container.postStart.map(({ command }): Line => ['Post-start hook', command.join(' ')]),
       ...container.preStop.map(({ command }): Line => ['Pre-stop hook', command.join(' ')]),
-      ['Stop signal', container.stopSignal],
-      [
-        'Stop grace period',
-        container.stopGracePeriodMs === undefined ? '' : shortDuration(container.stopGracePeriodMs),
-      ],
       ...container.mounts.map(
         (mount): Line => [
           'Mount',
@@ -162,7 +156,7 @@ function testWord(test: HealthCheck['test']): string {
 }
 
 function runtimeLines(container: ContainerSpec): readonly Line[] {
-  const { security, ulimits, devices, oomScoreAdj, dockerSocket: socket } = container;
+  const { security, ulimits, devices, dockerSocket: socket } = container;
   const options = [
     security?.noNewPrivileges === true ? 'no-new-privileges' : '',
     security?.isNonRoot === true ? 'non-root' : '',
@@ -171,13 +165,10 @@ function runtimeLines(container: ContainerSpec): readonly Line[] {
     security?.areSystemPathsUnconfined === true ? 'systempaths=unconfined' : '',
   ];
   return [
-    ['Init', container.hasInit ? 'yes' : ''],
-    ['Privileged', container.isPrivileged ? 'yes' : ''],
     ['Docker socket', socket ? `${dockerSocketText(socket)} at ${socket.targets.join(' ')}` : ''],
     ['Security options', options.filter((option) => option !== '').join(' ')],
     ['Ulimits', ulimits.map(({ name, soft, hard }) => `${name}=${soft}:${hard}`).join(' ')],
     ['Devices', devices.map(({ source }) => source).join(' ')],
-    ['OOM score', oomScoreAdj === 0 ? '' : String(oomScoreAdj)],
   ];
 }
 
@@ -232,9 +223,7 @@ export function prettyService(
   names: ReadonlyMap<string, string> = new Map(),
 ): string {
   const { spec } = service;
-  const restart = spec?.task?.restart;
   const placement = spec?.task?.placement;
-  const resources = spec?.task?.resources;
   const lines = [
     ...headLines(service),
     ...labelLines(spec?.labels ?? {}),
@@ -242,25 +231,16 @@ export function prettyService(
     ...section('Placement', [
       ['Constraints', placement?.constraints.join(', ') ?? ''],
       ['Preferences', placement?.preferences.join(', ') ?? ''],
-      ['Max per node', placement?.replicasMaxPerNode ? String(placement.replicasMaxPerNode) : ''],
+      ...labelledValues(placementTable, placement),
     ]),
     ...containerSection(service),
     ...section('All containers', [
-      ['Volume group', String(spec?.task?.fsGroup ?? '')],
+      ...labelledValues(task, spec?.task),
       ['Process namespace', spec?.task?.isPidShared === true ? 'shared' : ''],
       ['Restarted', spec?.task?.containerRestart === undefined ? '' : 'one by one'],
     ]),
-    ...section('Resources', [
-      ...resourceLines('Reserved', resources?.reservations),
-      ...resourceLines('Limit', resources?.limits),
-    ]),
-    ...(restart === undefined
-      ? []
-      : section('Restart', [
-          ['Condition', word(RestartConditionNames, restart.condition)],
-          ['Delay', restart.delayMs === undefined ? '' : shortDuration(restart.delayMs)],
-          ['Max attempts', restart.attemptsMax === 0 ? '' : String(restart.attemptsMax)],
-        ])),
+    ...section('Resources', resourceLines(spec?.task?.resources)),
+    ...section('Restart', labelledValues(restart, spec?.task?.restart)),
     ...section('Disruption', [['Max unavailable', unavailableWord(spec?.disruption)]]),
     ...updateSection(
       'Update',

@@ -3,10 +3,11 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { collect } from '../flags/shared-flags.ts';
 import type { ListSetting } from '#spec/service/settings/list-setting';
-import { listGroups } from '#spec/service/settings/lists';
+import { lists } from '#spec/service/settings/lists';
+import { byFlag } from '#spec/catalogue/settings';
 import { headings } from '#spec/service/settings/setting';
 import type { Setting } from '#spec/service/settings/setting';
-import { settingGroups, optionKey, settings } from '#spec/service/settings/settings';
+import { optionKey, settings } from '#spec/service/settings/settings';
 import { addUnsupportedFlags } from './unsupported-flags.ts';
 import { listHelp, settingHelp } from './flag-help.ts';
 import { assert } from '#lib';
@@ -33,8 +34,19 @@ function described<T>(table: Readonly<Record<string, T>>, name: string): readonl
   return found;
 }
 
+function optionOf(name: string): Option {
+  const { short, value, help } = byFlag.get(name)?.row ?? {};
+  if (help === undefined) return new Option(...described(settingHelp, name));
+  const usage = [
+    short && `-${short},`,
+    `--${name}`,
+    value?.placeholder && `<${value.placeholder}>`,
+  ];
+  return new Option(usage.filter(Boolean).join(' '), help);
+}
+
 function addSetting(command: Command, { name, type }: Setting): void {
-  const option = new Option(...described(settingHelp, name));
+  const option = optionOf(name);
   // --no-healthcheck is a name, not the opposite of --healthcheck.
   option.negate = false;
   if (name === 'autoscale')
@@ -61,11 +73,10 @@ export function addServiceFlags(command: Command, which: 'create' | 'update'): v
   for (const option of command.options) option.helpGroup('General:');
   for (const heading of headings) {
     command.optionsGroup(`${heading}:`);
-    for (const group of listGroups.filter((one) => one.heading === heading))
-      for (const flag of group.settings)
-        (which === 'create' ? addCreateList : addUpdateList)(command, flag);
-    for (const group of settingGroups.filter((one) => one.heading === heading))
-      for (const flag of group.settings) addSetting(command, flag);
+    for (const list of lists.filter((one) => one.heading === heading))
+      (which === 'create' ? addCreateList : addUpdateList)(command, list);
+    for (const setting of settings.filter((one) => one.heading === heading))
+      addSetting(command, setting);
   }
   command.optionsGroup('General:');
   addUnsupportedFlags(command);

@@ -1,6 +1,8 @@
 /** Index keys of services by their routes, and by what those refer to. */
-import { parseIpAddress } from '#lib';
 import type { Route, Service } from '#proto';
+import { authServerOf } from '#spec/service/route-url';
+
+export { authServerOf };
 
 /** The routes that are served. A service that is being removed has released its names. */
 export const routesOf = (service: Service | undefined): readonly Route[] =>
@@ -12,21 +14,6 @@ export const wildcardOver = (host: string): string => host.replace(/^[^.]*/, '*'
 /** Equal for routes that match the same requests. */
 export const routeKey = ({ isPlainHttp, host, path }: Route): string =>
   `${isPlainHttp ? 'http' : 'https'}://${host}${path}`;
-
-export interface AuthServer {
-  /** Of the service, as it is written in the URL. */
-  readonly name: string;
-  readonly port: number;
-}
-
-/** The service that the route asks for forward auth. Undefined for a name with a dot, an address, and localhost. */
-export function authServerOf({ forwardAuth }: Route): AuthServer | undefined {
-  const match = /^(https?):\/\/([\w-]+)(?::(\d+))?(?:[/?]|$)/i.exec(forwardAuth?.url ?? '');
-  if (match === null) return undefined;
-  const [, scheme = '', name = '', port] = match;
-  if (name.toLowerCase() === 'localhost' || parseIpAddress(name) !== undefined) return undefined;
-  return { name, port: Number(port ?? (scheme.toLowerCase() === 'https' ? 443 : 80)) };
-}
 
 export const secretsOfRoute = ({ basicAuthSecret, certificateSecret }: Route): readonly string[] =>
   [basicAuthSecret, certificateSecret].filter((name) => name !== '');

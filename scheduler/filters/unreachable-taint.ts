@@ -5,11 +5,10 @@
 import type { Ms } from '#lib';
 import { TaintEffect } from '#proto';
 import type { Node, Task, Toleration } from '#proto';
+import { reservedTaintPrefix, unreachableTaintKey } from '#spec/placement/reserved-taints';
 import { tolerates } from './toleration.ts';
 
-/** Prefix of taint keys reserved for managers. */
-export const reservedTaintPrefix = 'node.tessera.io/';
-export const unreachableTaintKey = `${reservedTaintPrefix}unreachable`;
+export { reservedTaintPrefix, unreachableTaintKey };
 /** The second is Kubernetes' name, for services that were written for it. */
 const unreachableKeys: readonly string[] = [unreachableTaintKey, 'node.kubernetes.io/unreachable'];
 

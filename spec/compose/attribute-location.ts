@@ -1,7 +1,7 @@
 /** Finds an attribute's source location, for messages about the normal form. */
 import type { UsageError } from '#lib';
 import type { ComposeNode, MapNode, Place } from './node.ts';
-import { Problem, placeText, problemsIn, together } from './problem.ts';
+import { AttributeError, Problem, placeText, problemsIn, together } from './problem.ts';
 
 /** Returns the child that `path` starts with, and the rest of the path. Service names may contain dots. */
 function step(node: ComposeNode, path: string): readonly [ComposeNode, string] | undefined {
@@ -48,7 +48,8 @@ export function withLocation(root: MapNode, message: string): string {
 export const errorWithLocation = (root: MapNode, error: UsageError): UsageError =>
   together(
     problemsIn(error).map((one) => {
-      const at = placeIn(root, one.message);
+      const at =
+        one instanceof AttributeError ? placeOf(root, one.attribute) : placeIn(root, one.message);
       return at === undefined ? one : new Problem(at, one.message);
     }),
   );

@@ -14,6 +14,17 @@ export class Problem extends UsageError {
   }
 }
 
+/** An error about the normal form, which `errorWithLocation` gives the location of the attribute. */
+export class AttributeError extends UsageError {
+  /** As in `services.web.ports[0]`. */
+  readonly attribute: string;
+
+  constructor(attribute: string, message: string) {
+    super(message);
+    this.attribute = attribute;
+  }
+}
+
 /** `attribute` is its path, as in `services.web.ports[0]`; empty for a whole file. */
 export function problemAt(at: Place, attribute: string, cause: string): UsageError {
   const names = at.unset?.join(', ') ?? '';

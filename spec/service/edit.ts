@@ -2,19 +2,13 @@
 import {
   ContainerSpec,
   EndpointSpec,
+  HealthCheck,
   JobConfig,
   JobSchedule,
   Placement,
   ReplicatedMode,
 } from '#proto';
-import {
-  ResourceRequirements,
-  Resources,
-  RestartPolicy,
-  TaskSpec,
-  UpdateConfig,
-  mainContainer,
-} from '#proto';
+import { ResourceRequirements, Resources, TaskSpec, UpdateConfig, mainContainer } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { ClusterError, UsageError } from '#lib';
 import { autoscaledNote } from './syntax/autoscale.ts';
@@ -54,11 +48,21 @@ export function editResources(
   });
 }
 
-export function editRestart(spec: ServiceSpec, edit: Edit<RestartPolicy>): ServiceSpec {
-  return editTask(spec, (task) => ({
-    ...task,
-    restart: edit(task.restart ?? RestartPolicy.create()),
-  }));
+/** Removes the whole check if none of its fields is set. */
+export function editCheck(
+  spec: ServiceSpec,
+  field: 'health' | 'readiness' | 'startup',
+  edit: Edit<HealthCheck>,
+): ServiceSpec {
+  return editContainer(spec, (container): ContainerSpec => {
+    const { [field]: present = HealthCheck.create(), ...rest } = container;
+    // Any other setting re-enables the image's check.
+    const test = present.test?.kind === 'isDisabled' ? undefined : present.test;
+    const check = edit({ ...present, test });
+    const { usesTaskAddress: _, ...settings } = check;
+    const isEmpty = Object.values(settings).every((value) => value === undefined);
+    return { ...rest, ...(isEmpty ? {} : { [field]: check }) } as ContainerSpec;
+  });
 }
 
 export function editPlacement(spec: ServiceSpec, edit: Edit<Placement>): ServiceSpec {
@@ -69,7 +73,7 @@ export function editPlacement(spec: ServiceSpec, edit: Edit<Placement>): Service
 }
 
 /** The defaults if a service has no update settings. */
-const updateDefaults = { parallelism: 1, monitorMs: 5_000 };
+export const updateDefaults = { parallelism: 1, monitorMs: 5_000 };
 
 export function editUpdate(
   spec: ServiceSpec,

@@ -1,9 +1,8 @@
 /** The fields of service files. */
 import { parseBoolean } from '../scalars/key-value.ts';
 import type { LocatedText, YamlValue } from '../yaml/yaml-value.ts';
-import { listGroups, lists } from './settings/lists.ts';
-import { resourceSettings } from './settings/resource-settings.ts';
-import { optionKey, settingGroups, settings } from './settings/settings.ts';
+import { lists } from './settings/lists.ts';
+import { optionKey, settings } from './settings/settings.ts';
 import type { Flags } from './settings/settings.ts';
 import { shortRoute } from './syntax/route.ts';
 import { shortAutoscale, shortAutoscaleSchedule } from './syntax/autoscale.ts';
@@ -51,18 +50,17 @@ export const composeNames = {
 };
 
 /** Settings of the whole task. */
-const taskFields = ['hostname'];
-const containerHeadings = ['Container', 'Storage', 'Health'];
+const taskFields = ['hostname', 'generic-resource'];
+const containerHeadings = ['Container', 'Storage', 'Health', 'Resources'];
 
 /** Per-container fields. */
 export const containerFields = [
   ...['name', 'image', 'args'],
-  ...[...settingGroups, ...listGroups]
-    .filter(({ heading }) => containerHeadings.includes(heading))
-    .flatMap((group) => group.settings.map(nameOf))
-    .filter((name) => !taskFields.includes(name)),
-  ...resourceSettings.map(nameOf),
-  'memory-swap',
+  ...[...settings, ...lists]
+    .filter(
+      ({ heading, name }) => containerHeadings.includes(heading) && !taskFields.includes(name),
+    )
+    .map(nameOf),
 ];
 
 export function describedImage(fields: ReadonlyMap<string, YamlValue>): DescribedImage {

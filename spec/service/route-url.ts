@@ -1,4 +1,5 @@
 /** The one spelling of a route's host and path, so that equal URLs compare equal. */
+import { parseIpAddress } from '#lib';
 import type { Route } from '#proto';
 
 /** Equal for routes that match the same requests. */
@@ -25,3 +26,18 @@ export const normalPath = (text: string): string =>
       const character = String.fromCodePoint(Number.parseInt(escape.slice(1), 16));
       return /[\w.~-]/.test(character) ? character : escape.toUpperCase();
     });
+
+export interface AuthServer {
+  /** Of the service, as it is written in the URL. */
+  readonly name: string;
+  readonly port: number;
+}
+
+/** The service that the route asks for forward auth. Undefined for a name with a dot, an address, and localhost. */
+export function authServerOf({ forwardAuth }: Route): AuthServer | undefined {
+  const match = /^(https?):\/\/([\w-]+)(?::(\d+))?(?:[/?]|$)/i.exec(forwardAuth?.url ?? '');
+  if (match === null) return undefined;
+  const [, scheme = '', name = '', port] = match;
+  if (name.toLowerCase() === 'localhost' || parseIpAddress(name) !== undefined) return undefined;
+  return { name, port: Number(port ?? (scheme.toLowerCase() === 'https' ? 443 : 80)) };
+}

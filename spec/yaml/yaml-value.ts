@@ -25,12 +25,26 @@ export interface LocatedText {
   readonly location: string;
 }
 
+/** An error about a value in a file. */
+export class YamlError extends UsageError {
+  /** As `YamlValue.at`. */
+  readonly path: string;
+  /** The message without the location. */
+  readonly problem: string;
+
+  constructor(location: string, path: string, problem: string) {
+    super(`${location}: ${problem}`);
+    this.path = path;
+    this.problem = problem;
+  }
+}
+
 /** Parses a file that must contain exactly one document. */
 export function parseYaml(name: string, text: string): YamlValue {
   const refuse = (excess: Excess | undefined): void => {
     if (excess === undefined) return;
     const { line, column } = positionIn(text, excess.offset);
-    throw new UsageError(`${name}:${line}:${column}: ${excess.cause}`);
+    throw new YamlError(`${name}:${line}:${column}`, '', excess.cause);
   };
   refuse(exceededLimit(text));
   const lines = new LineCounter();
@@ -97,7 +111,7 @@ export class YamlValue {
   }
 
   fail(problem: string): UsageError {
-    return new UsageError(`${this.location}: ${this.at === '' ? '' : `${this.at}: `}${problem}`);
+    return new YamlError(this.location, this.at, `${this.at}${this.at && ': '}${problem}`);
   }
 
   /** Parses the text with `parse` and adds the location to its usage errors. */
@@ -106,7 +120,7 @@ export class YamlValue {
       return parse(this.at, text);
     } catch (error) {
       throw error instanceof UsageError
-        ? new UsageError(`${this.location}: ${error.message}`)
+        ? new YamlError(this.location, this.at, error.message)
         : error;
     }
   }
@@ -147,12 +161,12 @@ export class YamlValue {
     for (const { key, value } of node.items) {
       const name = isScalar(key) ? String(key.source ?? key.value) : '';
       const offset = (key as Node | null)?.range?.[0] ?? this.#offset;
+      const at = this.at === '' ? name : `${this.at}.${name}`;
       const wrong = (problem: string): UsageError =>
-        new UsageError(`${this.#locationOf(offset)}: ${this.at}${this.at && ': '}${problem}`);
+        new YamlError(this.#locationOf(offset), at, `${this.at}${this.at && ': '}${problem}`);
       if (name === '<<') throw wrong("merge keys ('<<') are not supported: repeat the values");
       if (known !== undefined && !known.includes(name))
         throw wrong(`unknown field '${name}'${advice(name, known, others)}`);
-      const at = this.at === '' ? name : `${this.at}.${name}`;
       fields.set(name, new YamlValue(this.#file, at, value, offset));
     }
     return fields;

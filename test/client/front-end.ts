@@ -72,7 +72,7 @@ test('errors name no flags unless the front end does', async (t) => {
   await t.throwsAsync(
     convert('services: { web: { image: a, x-tessera: { max-concurrent: 2 } } }'),
     {
-      message: /x-tessera: max-concurrent requires mode replicated-job$/,
+      message: /x-tessera: max-concurrent requires deploy.mode replicated-job$/,
     },
   );
 });

@@ -1,24 +1,21 @@
 /** Checks what a transaction has written for a caller, whichever method it served. Pure. */
 import { ClusterError } from '#lib';
 import {
-  NetworkSpec,
   Role,
-  SecretSpec,
   ServiceSpec,
   StackSpec,
   StackState,
-  VolumeSpec,
   dockerSocketText,
   dockerSocketsOf,
 } from '#proto';
 import type {
   FileReference,
-  MessageCodec,
   Service,
   Stack,
   StackRevision,
   Task,
   Volume,
+  VolumeSpec,
 } from '#proto';
 import { namespaceLabel } from '#spec/namespace';
 import type { FileKind } from '../../base/objects/refs.ts';
@@ -29,7 +26,11 @@ import { stackRevisions } from '../../workloads/stacks/stack-revisions.ts';
 import type { TableName, TableTypes } from '../../store/types.ts';
 import { isSame } from '../../base/tasks/task-comparer.ts';
 import { usersOf } from '../../volumes/volume-users.ts';
-import { onStacks, usesOf } from './fields.ts';
+import { service as serviceTable } from '#spec/catalogue/service';
+import * as objects from '#spec/catalogue/stack';
+import { onStacks } from '#spec/catalogue/table';
+import type { Table } from '#spec/catalogue/table';
+import { usesOf } from '#spec/catalogue/walk';
 import { containersOf } from './images.ts';
 import { nameNeed } from './names.ts';
 import { quotaNeeds } from './quotas.ts';
@@ -166,9 +167,9 @@ function checkSpec(
   const known = stackOf(before) === stack ? before : undefined;
   if (known?.name !== spec.name) checkName(scope, object, spec);
   requireSocketRights(scope, spec, 'deploying it');
-  const uses = usesOf(ServiceSpec, spec);
+  const uses = usesOf(serviceTable, spec);
   scope.require(stack, object, needsOf(scope, spec, uses));
-  const added = addedUses(uses, usesOf(ServiceSpec, known));
+  const added = addedUses(uses, usesOf(serviceTable, known));
   scope.require(stack, object, needsWhenAdded(scope, spec, added, stackSpecs));
 }
 
@@ -231,7 +232,7 @@ function checkServices(scope: Scope, changes: readonly Change<'service'>[]): voi
 function checkObject<T extends Labelled>(
   scope: Scope,
   type: string,
-  codec: MessageCodec<T>,
+  table: Table<T>,
   before: T | undefined,
   after: T | undefined,
 ): void {
@@ -248,7 +249,7 @@ function checkObject<T extends Labelled>(
       const need = onStacks(`the namespace ${namespace}`, 'use one with the name of your stack');
       scope.require(stack, object, [{ ...need, field: 'spec.labels' }]);
     }
-  const added = addedUses(usesOf(codec, after), usesOf(codec, known));
+  const added = addedUses(usesOf(table, after), usesOf(table, known));
   scope.require(stack, object, needsOf(scope, after, added));
 }
 
@@ -282,7 +283,7 @@ function checkFiles(scope: Scope, kind: FileKind, changes: readonly Change<FileK
     // A new revision is a new object.
     const old =
       before ?? changes.find((one) => one.before?.spec?.name === after?.spec?.name)?.before;
-    checkObject(scope, kind, SecretSpec, old?.spec, after?.spec);
+    checkObject(scope, kind, objects[kind], old?.spec, after?.spec);
     if (after?.spec === undefined || after.isReplaced || before?.isReplaced === false) continue;
     const { name, labels } = after.spec;
     const [stack, action] = [stackOf(after.spec), `changing ${kind} ${name}`];
@@ -331,7 +332,7 @@ function requireCommandRights(scope: Scope, volume: Volume, spec: VolumeSpec): v
 }
 
 function checkVolume(scope: Scope, { before, after }: Change<'volume'>): void {
-  checkObject(scope, 'volume', VolumeSpec, before?.spec, after?.spec);
+  checkObject(scope, 'volume', objects.volume, before?.spec, after?.spec);
   if (after?.spec === undefined || after.isRemoving) return;
   const { spec, move, epoch } = after;
   const { command = '' } = spec.backup ?? {};
@@ -369,7 +370,7 @@ export function checkChanges(scope: Scope, all: readonly Change[]): void {
   for (const change of stacks) checkStack(scope, change);
   for (const change of changesOf(all, 'stackRevision')) checkRevision(scope, change);
   for (const { before, after } of changesOf(all, 'network'))
-    checkObject(scope, 'network', NetworkSpec, before?.spec, after?.spec);
+    checkObject(scope, 'network', objects.network, before?.spec, after?.spec);
   for (const change of changesOf(all, 'volume')) checkVolume(scope, change);
   checkServices(scope, changesOf(all, 'service'));
   for (const kind of ['secret', 'config'] as const) checkFiles(scope, kind, changesOf(all, kind));

@@ -22,7 +22,7 @@ import {
   requireUnlocked,
 } from './changes.ts';
 import type { Change } from './changes.ts';
-import { onNode } from './fields.ts';
+import { onNode } from '#spec/catalogue/table';
 import { containersOf, imageOf, stackOfImage } from './images.ts';
 import { passwordNeed, storeNeed } from './references.ts';
 import { Scope, hostRefusal, stackOf } from './scope.ts';

@@ -3,8 +3,8 @@ import { defaultRegistry, registryName } from '#proto';
 import type { ContainerSpec, Service, ServiceSpec } from '#proto';
 import { parseImageReference, stackRegistry } from '#spec/validation';
 import { clusterOf } from '../../base/objects/refs.ts';
-import { onStacks } from './fields.ts';
-import type { Need } from './fields.ts';
+import { onStacks } from '#spec/catalogue/table';
+import type { Need } from '#spec/catalogue/table';
 import { stackOf } from './scope.ts';
 import type { Scope } from './scope.ts';
 

@@ -2,8 +2,8 @@
  * Which names belong to a stack: those that begin with its name and an underscore, unless a longer name of another stack
  * fits too. Names are compared in lower case, as in the store. Pure.
  */
-import { onStacks } from './fields.ts';
-import type { Need } from './fields.ts';
+import { onStacks } from '#spec/catalogue/table';
+import type { Need } from '#spec/catalogue/table';
 import type { Scope } from './scope.ts';
 
 /** More would make matching slow. */

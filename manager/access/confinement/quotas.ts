@@ -5,7 +5,7 @@ import { limits } from '#spec/validation';
 import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../../store/types.ts';
 import { isGlobal } from '../../base/tasks/service-config.ts';
 import { slotMounting } from '../../volumes/claims.ts';
-import { onStacks } from './fields.ts';
+import { onStacks } from '#spec/catalogue/table';
 import { stackOf } from './scope.ts';
 import type { FieldNeed } from './scope.ts';
 

@@ -27,8 +27,11 @@ import { portKey } from '../../store/network-keys.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { isGuestOn } from '../../base/tasks/network-names.ts';
 import { isSame } from '../../base/tasks/task-comparer.ts';
-import { onNode, onStacks, usesOf } from './fields.ts';
-import type { Need, Use } from './fields.ts';
+import { service as serviceTable } from '#spec/catalogue/service';
+import { onNode, onStacks } from '#spec/catalogue/table';
+import type { Need } from '#spec/catalogue/table';
+import { usesOf } from '#spec/catalogue/walk';
+import type { Use } from '#spec/catalogue/walk';
 import { containersOf, imageNeed } from './images.ts';
 import { doPatternsOverlap, matchesName, nameNeed, namePattern } from './names.ts';
 import { stackOf } from './scope.ts';
@@ -215,7 +218,7 @@ export function* needsOf(scope: Scope, spec: Labelled, uses: readonly Use[]): Ge
 
 /** Why the caller may not run code of their own with this spec, if they have no host permission. */
 export function lockOf(scope: Scope, spec: ServiceSpec | undefined): FieldNeed | undefined {
-  return spec && scope.firstUnmet(needsOf(scope, spec, usesOf(ServiceSpec, spec)));
+  return spec && scope.firstUnmet(needsOf(scope, spec, usesOf(serviceTable, spec)));
 }
 
 /** The services that mount a volume whose name fits `pattern`, now or after a rollback. */

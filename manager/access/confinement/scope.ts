@@ -7,7 +7,7 @@ import { quoted } from '#spec/validation';
 import { covers } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import type { ReadTransaction } from '../../store/types.ts';
-import type { Need } from './fields.ts';
+import type { Need } from '#spec/catalogue/table';
 import { socketGrant } from '../auth/task-subject.ts';
 
 export interface Labelled {
@@ -108,16 +108,21 @@ export class Scope {
     const need = this.hasHost(stack) ? undefined : this.firstUnmet(needs);
     if (need === undefined) return;
     const { field, what, remedy = 'remove it' } = need;
-    throw hostRefusal(`${object}: ${field}: ${what}`, field, remedy);
+    throw hostRefusal(`${object}: ${field}: ${what}`, field, remedy, object);
   }
 }
 
 /** `what` is the subject of the sentence. */
-export function hostRefusal(what: string, field: string, remedy?: string): ClusterError {
+export function hostRefusal(
+  what: string,
+  field: string,
+  remedy?: string,
+  object?: string,
+): ClusterError {
   const instead = remedy === undefined ? '' : `${remedy}, or `;
   return new ClusterError(
     'PERMISSION_DENIED',
     `${what} needs the host permission: ${instead}ask an admin for --host-access`,
-    { details: { field, permission: 'host' } },
+    { details: { field, permission: 'host', ...(object && { object }) } },
   );
 }

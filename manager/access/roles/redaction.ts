@@ -1,128 +1,25 @@
 /** What viewers and operators see of objects: no values of an application's settings, and for viewers none of its output. */
-import {
-  HealthCommand,
-  HttpHealthTest,
-  ServiceSpec,
-  StackSpec,
-  TaskState,
-  redactedText,
-  withoutUnknown,
-} from '#proto';
-import type {
-  Alert,
-  ChartRelease,
-  Config,
-  ContainerSpec,
-  HealthCheck,
-  HealthStatus,
-  LifecycleHook,
-  Revision,
-  Service,
-  Stack,
-  StackRevision,
-  Task,
-  TaskSpec,
-  UpdateStatus,
-  Volume,
-  VolumeSpec,
-} from '#proto';
-
-const words = (given: readonly string[]): readonly string[] =>
-  given.length === 0 ? given : [redactedText];
-
-const variables = (env: readonly string[]): readonly string[] =>
-  env.map((entry) => `${entry.split('=', 1)[0] ?? ''}=${redactedText}`);
-
-/** Mount options say where the data can be mounted from. */
-const mountOptions = (options: VolumeSpec['options']): VolumeSpec['options'] =>
-  Object.fromEntries(
-    Object.entries(options).map(([key, value]) => [key, key === 'type' ? value : redactedText]),
-  );
-
-function redactCheck(check: HealthCheck | undefined): HealthCheck | undefined {
-  const test = check?.test;
-  if (check === undefined || test === undefined) return check;
-  if (test.kind === 'command') {
-    const command = HealthCommand.create({ args: [redactedText], isShell: test.command.isShell });
-    return { ...check, test: { kind: 'command', command } };
-  }
-  if (test.kind !== 'http') return check;
-  const { port, isHttps, headers } = test.http;
-  const http = HttpHealthTest.create({
-    port,
-    isHttps,
-    path: redactedText,
-    headers: words(headers),
-  });
-  return { ...check, test: { kind: 'http', http } };
-}
-
-const redactHook = (hook: LifecycleHook): LifecycleHook => ({
-  ...hook,
-  command: words(hook.command),
-  env: variables(hook.env),
-});
-
-/** Compose files and charts put the values of variables into commands as readily as into the environment. */
-const redactContainer = (container: ContainerSpec): ContainerSpec => ({
-  ...withoutUnknown(container),
-  command: words(container.command),
-  args: words(container.args),
-  env: variables(container.env),
-  health: redactCheck(container.health),
-  readiness: redactCheck(container.readiness),
-  startup: redactCheck(container.startup),
-  postStart: container.postStart.map(redactHook),
-  preStop: container.preStop.map(redactHook),
-  registryAuth: undefined,
-});
+import { ServiceSpec, StackSpec, TaskState, redactedText } from '#proto';
+import type { Alert, Config, HealthStatus, Revision, Service, Stack } from '#proto';
+import type { StackRevision, Task, TaskSpec, UpdateStatus, Volume } from '#proto';
+import { service as serviceTable } from '#spec/catalogue/service';
+import * as tables from '#spec/catalogue/stack';
+import { task as taskTable } from '#spec/catalogue/task';
+import { visibleOf } from '#spec/catalogue/walk';
 
 /** Stored objects never change, and the tasks of a service share their spec. */
 const redactedSpecs = new WeakMap<TaskSpec, TaskSpec>();
 
 function redactTaskSpec(spec: TaskSpec): TaskSpec {
-  const redacted = redactedSpecs.get(spec) ?? {
-    ...spec,
-    containers: spec.containers.map(redactContainer),
-    initContainers: spec.initContainers.map(redactContainer),
-  };
+  const redacted = redactedSpecs.get(spec) ?? visibleOf(taskTable, spec);
   redactedSpecs.set(spec, redacted);
   return redacted;
 }
 
-export const specWithoutValues = (spec: ServiceSpec): ServiceSpec => ({
-  ...spec,
-  task: spec.task && redactTaskSpec(spec.task),
-  // They may have the options of a volume.
-  dockerNotes: spec.dockerNotes && {
-    fields: Object.fromEntries(
-      Object.entries(spec.dockerNotes.fields).filter(([path]) => !path.endsWith('.Options')),
-    ),
-  },
-  // A header for the tasks, or the query of forward auth, may be a credential.
-  routes: spec.routes.map((route) => ({
-    ...route,
-    requestHeaders: Object.fromEntries(
-      Object.entries(route.requestHeaders).map(([name, value]) => [name, value && redactedText]),
-    ),
-    forwardAuth: route.forwardAuth && {
-      ...route.forwardAuth,
-      url: route.forwardAuth.url
-        .replace(/(?<=\?).+/, redactedText)
-        .replace(/(?<=\/\/)[^/?]*(?=@)/, redactedText),
-    },
-  })),
+export const specWithoutValues = ({ task, ...rest }: ServiceSpec): ServiceSpec => ({
+  ...visibleOf(serviceTable, rest),
+  task: task && redactTaskSpec(task),
 });
-
-const redactVolumeSpec = (spec: VolumeSpec): VolumeSpec => ({
-  ...spec,
-  options: mountOptions(spec.options),
-  backup: spec.backup && { ...spec.backup, command: spec.backup.command && redactedText },
-});
-
-/** The values stay JSON. */
-const redactChart = (chart: ChartRelease | undefined): ChartRelease | undefined =>
-  chart && { ...chart, values: JSON.stringify({ values: redactedText }) };
 
 const redactedBytes = new TextEncoder().encode(redactedText);
 
@@ -136,32 +33,25 @@ export const withoutValues = {
   task: (task: Task): Task => ({
     ...task,
     spec: task.spec && redactTaskSpec(task.spec),
-    volumes: task.volumes.map((one) => ({ ...one, options: mountOptions(one.options) })),
+    volumes: task.volumes.map((one) => ({
+      ...one,
+      options: tables.withoutMountOptions(one.options),
+    })),
   }),
   revision: (revision: Revision): Revision => ({
     ...revision,
     spec: ServiceSpec.encode(specWithoutValues(ServiceSpec.decode(revision.spec))),
   }),
-  stackRevision(revision: StackRevision): StackRevision {
-    const spec = StackSpec.decode(revision.spec);
-    return {
-      ...revision,
-      spec: StackSpec.encode({
-        ...spec,
-        services: spec.services.map(specWithoutValues),
-        tests: spec.tests.map(specWithoutValues),
-        hooks: spec.hooks.map(specWithoutValues),
-        volumes: spec.volumes.map(redactVolumeSpec),
-        chart: redactChart(spec.chart),
-      }),
-      chart: redactChart(revision.chart),
-      baseline: undefined,
-      hiddenValues: [],
-    };
-  },
+  stackRevision: (revision: StackRevision): StackRevision => ({
+    ...revision,
+    spec: StackSpec.encode(visibleOf(tables.stack, StackSpec.decode(revision.spec))),
+    chart: revision.chart && visibleOf(tables.chart, revision.chart),
+    baseline: undefined,
+    hiddenValues: [],
+  }),
   volume: (volume: Volume): Volume => ({
     ...volume,
-    spec: volume.spec && redactVolumeSpec(volume.spec),
+    spec: volume.spec && visibleOf(tables.volume, volume.spec),
     commandGrants: [],
     // A shell's errors quote the command.
     lastBackup: volume.lastBackup && {

@@ -46,8 +46,7 @@ export function backupsOf(
 ): VolumeBackupPolicy | undefined {
   if (!hasExtension(volume)) return undefined;
   const at = `volumes.${key}.${attribute}`;
-  const { nameOf = plainName } = context;
-  return located(at, volumeFields, nameOf, () => {
+  return located(at, () => {
     const given = parseYaml(at, stringify(volume[attribute])).fields(volumeFields);
     const options: BackupOptions = Object.fromEntries(
       [...given].map(([field, value]) => [optionKey(field), value.text()]),
@@ -57,7 +56,7 @@ export function backupsOf(
       throw new UsageError(
         `backup-every: a deployment cannot disable backups: use 'tsctl volume update --backup-every none ${volume.name}'`,
       );
-    const policy = backupPolicy(options, undefined, nameOf);
+    const policy = backupPolicy(options, undefined, plainName);
     // `vault` in the file is `shop_vault` in the cluster.
     const named = (secret: string): string => context.project.secrets?.[secret]?.name ?? secret;
     return (

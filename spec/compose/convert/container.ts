@@ -1,12 +1,14 @@
 import { ContainerSpec, SecurityOptions, HealthCheck, LifecycleHook } from '#proto';
 import type { DeviceMapping, Ulimit } from '#proto';
+import { health } from '../../catalogue/checks.ts';
+import { container } from '../../catalogue/container.ts';
 import { parseSecurityOption } from '../../service/syntax/security-option.ts';
 import { variablesOf } from './container-env.ts';
 import { refused, sorted, stackLabels } from './context.ts';
 import type { ServiceContext } from './context.ts';
-import { msOf } from './durations.ts';
 import { referencesOf } from './files.ts';
 import { mountsOf } from './mounts.ts';
+import { plainOf } from './plain.ts';
 import type { ComposeHealthcheck } from '../model.ts';
 
 /** A container's post-start and pre-stop hooks. */
@@ -39,18 +41,8 @@ function testOf(context: ServiceContext, check: ComposeHealthcheck): HealthCheck
 }
 
 function healthOf(context: ServiceContext): HealthCheck | undefined {
-  const { key, service } = context;
-  const check = service.healthcheck;
-  if (check === undefined) return undefined;
-  const at = `services.${key}.healthcheck`;
-  return HealthCheck.create({
-    test: testOf(context, check),
-    intervalMs: msOf(`${at}.interval`, check.interval),
-    timeoutMs: msOf(`${at}.timeout`, check.timeout),
-    startPeriodMs: msOf(`${at}.start_period`, check.start_period),
-    startIntervalMs: msOf(`${at}.start_interval`, check.start_interval),
-    retries: check.retries,
-  });
+  const check = context.service.healthcheck;
+  return check && HealthCheck.create({ test: testOf(context, check), ...plainOf(context, health) });
 }
 
 /** Labels that tools inside containers look for. */
@@ -104,12 +96,13 @@ function programOf({
 
 /** The main container of a service. */
 export function containerOf(context: ServiceContext): ContainerSpec {
-  const { key, service } = context;
+  const { service } = context;
   const { mounts, configs, secrets } = mountsOf(context);
   const signal = service.stop_signal?.toUpperCase() ?? '';
   return ContainerSpec.create({
     name: 'main',
     image: imageOf(context),
+    ...plainOf(context, container),
     ...programOf(context),
     env: variablesOf(service.environment),
     labels: stackLabels(context, {
@@ -117,22 +110,14 @@ export function containerOf(context: ServiceContext): ContainerSpec {
       ...service.labels,
       ...composeLabels(context),
     }),
-    workingDirectory: service.working_dir ?? '',
-    user: service.user ?? '',
     groups: service.group_add ?? [],
     mounts,
-    isReadOnly: service.read_only === true,
     capabilityAdd: (service.cap_add ?? []).map((name) => name.toUpperCase()),
     capabilityDrop: (service.cap_drop ?? []).map((name) => name.toUpperCase()),
     stopSignal: /^[A-Z]/.test(signal) && !signal.startsWith('SIG') ? `SIG${signal}` : signal,
-    stopGracePeriodMs: msOf(`services.${key}.stop_grace_period`, service.stop_grace_period),
-    tty: service.tty === true,
     sysctls: sorted(service.sysctls ?? {}),
-    hasInit: service.init === true,
     ulimits: ulimitsOf(context),
-    oomScoreAdj: service.oom_score_adj ?? 0,
     security: securityOf(context),
-    isPrivileged: service.privileged === true,
     devices: devicesOf(context),
     secrets: [...referencesOf(context, 'secrets'), ...secrets],
     configs: [...referencesOf(context, 'configs'), ...configs],

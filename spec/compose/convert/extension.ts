@@ -3,10 +3,12 @@ import { stringify } from 'yaml';
 import { GlobalJobMode, ReplicatedJobMode } from '#proto';
 import type { Route, ServiceSpec } from '#proto';
 import { UsageError } from '#lib';
-import { parseYaml } from '../../yaml/yaml-value.ts';
-import { addLists, listGroups } from '../../service/settings/lists.ts';
+import { byFlag } from '../../catalogue/settings.ts';
+import { namesIn } from '../../catalogue/table.ts';
+import { YamlError, parseYaml } from '../../yaml/yaml-value.ts';
+import { addLists, lists } from '../../service/settings/lists.ts';
 import type { Heading, NameOf } from '../../service/settings/setting.ts';
-import { applySettings, optionKey, settingGroups } from '../../service/settings/settings.ts';
+import { applySettings, optionKey, settings } from '../../service/settings/settings.ts';
 import type { Flags } from '../../service/settings/settings.ts';
 import { containerOf, editTask } from '../../service/edit.ts';
 import { describedImage } from '../../service/file-fields.ts';
@@ -15,7 +17,8 @@ import type { Context, ServiceContext } from './context.ts';
 import { runningKey } from './guests.ts';
 import type { ComposeService } from '../model.ts';
 import { parseRoute } from '../../service/syntax/route.ts';
-import { plainName } from '../../service/settings/setting.ts';
+import { SettingError } from '../../service/settings/setting.ts';
+import { AttributeError } from '../problem.ts';
 
 export const attribute = 'x-tessera';
 
@@ -37,9 +40,9 @@ const others = [
 ];
 
 const fields: readonly string[] = [
-  ...[...settingGroups, ...listGroups]
-    .filter(({ heading }) => headings.includes(heading))
-    .flatMap((group) => group.settings.map(({ name }) => name)),
+  ...[...settings, ...lists].flatMap(({ heading, name }) =>
+    headings.includes(heading) ? name : [],
+  ),
   ...others,
 ];
 
@@ -146,29 +149,27 @@ function asJob(spec: ServiceSpec): ServiceSpec {
   return { ...spec, mode: { kind: 'replicatedJob', replicatedJob } };
 }
 
-/**
- * Prefixes errors with the attribute path, and drops their line numbers, which refer to generated text. A field at
- * the start gets its name in the file.
- */
-export function located<T>(at: string, known: readonly string[], nameOf: NameOf, read: () => T): T {
+/** Gives errors the attribute `at`, or the field in it that they are about. Their own line numbers refer to generated text. */
+export function located<T>(at: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
+    if (error instanceof YamlError)
+      throw new AttributeError(`${at}.${error.path}`, `${at}: ${error.problem}`);
     if (!(error instanceof UsageError)) throw error;
-    const message = error.message
-      .replace(`${at}:`, '')
-      .replace(/^\d+:\d+: /, '')
-      .replace(/^[^\s:]+/, (word) => known.find((field) => nameOf(field) === word) ?? word);
-    throw new UsageError(`${at}: ${message}`);
+    const field = error instanceof SettingError ? `${at}.${error.setting}` : at;
+    throw new AttributeError(field, `${at}: ${error.message}`);
   }
 }
+
+const nameOf: NameOf = (name) =>
+  fields.includes(name) ? name : (namesIn(byFlag.get(name)?.row.compose)[0] ?? name);
 
 export function withExtension(context: ServiceContext, spec: ServiceSpec): ServiceSpec {
   const given = context.service[attribute];
   if (given === undefined || given === null) return spec;
   const at = `services.${context.key}.${attribute}`;
-  const { nameOf = plainName } = context;
-  return located(at, fields, nameOf, () => {
+  return located(at, () => {
     const described = describedImage(parseYaml(at, stringify(given)).fields(fields));
     const flags = withFullNames(context, described.flags);
     const changed = addLists(applySettings(spec, flags, nameOf), flags, {}, nameOf);

@@ -1,22 +1,16 @@
 /** Whether a service is long-running or a job, its replica count, and how it is restarted and updated. */
-import { FailureAction, GlobalJobMode, GlobalMode, JobConfig, ReplicatedJobMode } from '#proto';
-import {
-  ReplicatedMode,
-  RestartCondition,
-  RestartPolicy,
-  UpdateConfig,
-  UpdateOrder,
-  TaskSpec,
-} from '#proto';
+import { GlobalJobMode, GlobalMode, JobConfig, ReplicatedJobMode } from '#proto';
+import { ReplicatedMode, RestartCondition, RestartPolicy, UpdateConfig, TaskSpec } from '#proto';
 import type { ServiceSpec } from '#proto';
-import { normaliseSpec } from '../../validation/index.ts';
+import { restart as restartTable } from '../../catalogue/task.ts';
+import { updates } from '../../catalogue/updates.ts';
+import { limits, normaliseSpec } from '../../validation/index.ts';
 import { parseInteger } from '../../scalars/integer.ts';
-import type { ComposeService, ComposeUpdateConfig } from '../model.ts';
+import { updateDefaults } from '../../service/edit.ts';
+import type { ComposeService } from '../model.ts';
 import { refused } from './context.ts';
 import type { Context, ServiceContext } from './context.ts';
-import { msOf } from './durations.ts';
-
-const attemptsMax = 1_000_000;
+import { plainOf } from './plain.ts';
 
 /** The `depends_on` conditions that other services have on this one. */
 const awaited = ({ project }: Context, key: string): ReadonlySet<string> =>
@@ -83,33 +77,24 @@ function attemptsOf({ key, service }: ServiceContext): number | undefined {
   const count = service.restart?.split(':')[1];
   return count === undefined
     ? undefined
-    : parseInteger(`services.${key}.restart`, count, 0, attemptsMax);
+    : parseInteger(`services.${key}.restart`, count, 0, limits.attemptsMax);
 }
 
 const conditions: Readonly<Record<string, RestartCondition>> = {
-  any: RestartCondition.ANY,
   always: RestartCondition.ANY,
   'unless-stopped': RestartCondition.ANY,
   'on-failure': RestartCondition.ON_FAILURE,
-  none: RestartCondition.NONE,
   no: RestartCondition.NONE,
 };
 
 export function restartOf(context: ServiceContext): RestartPolicy | undefined {
-  const { key, service } = context;
-  const policy = service.deploy?.restart_policy;
-  const at = `services.${key}.deploy.restart_policy`;
-  const text = (policy === undefined ? service.restart?.split(':')[0] : policy.condition) ?? '';
+  const { deploy, restart } = context.service;
+  if (deploy?.restart_policy !== undefined)
+    return RestartPolicy.create(plainOf(context, restartTable));
+  const text = restart?.split(':')[0] ?? '';
   const condition = text === '' ? RestartCondition.ANY : conditions[text];
   if (condition === undefined)
     throw refused(context, `restart: '${text}': use no, always, on-failure[:N] or unless-stopped`);
-  if (policy !== undefined)
-    return RestartPolicy.create({
-      condition,
-      delayMs: msOf(`${at}.delay`, policy.delay),
-      attemptsMax: policy.max_attempts ?? 0,
-      windowMs: msOf(`${at}.window`, policy.window) ?? 0,
-    });
   if (condition === RestartCondition.ANY || isOneShot(context)) return undefined;
   return RestartPolicy.create({ condition, attemptsMax: attemptsOf(context) ?? 0 });
 }
@@ -142,39 +127,11 @@ export function withImpliedRestart(context: ServiceContext, spec: ServiceSpec): 
   return { ...spec, task: { ...task, restart: policy } };
 }
 
-const actions: Readonly<Record<string, FailureAction>> = {
-  pause: FailureAction.PAUSE,
-  continue: FailureAction.CONTINUE,
-  rollback: FailureAction.ROLLBACK,
-};
-const orders: Readonly<Record<string, UpdateOrder>> = {
-  'stop-first': UpdateOrder.STOP_FIRST,
-  'start-first': UpdateOrder.START_FIRST,
-};
-
 export function updateOf(
   context: ServiceContext,
-  which: 'update_config' | 'rollback_config',
+  which: 'update' | 'rollback',
 ): UpdateConfig | undefined {
-  const given: ComposeUpdateConfig | undefined = context.service.deploy?.[which];
-  if (given === undefined || isOneShot(context)) return undefined;
-  const at = `services.${context.key}.deploy.${which}`;
-  const { failure_action: action = 'pause', order = 'stop-first' } = given;
-  const failureAction = actions[action];
-  const updateOrder = orders[order];
-  if (failureAction === undefined)
-    throw refused(
-      context,
-      `deploy.${which}.failure_action: '${action}': use pause, continue or rollback`,
-    );
-  if (updateOrder === undefined)
-    throw refused(context, `deploy.${which}.order: '${order}': use stop-first or start-first`);
-  return UpdateConfig.create({
-    parallelism: given.parallelism ?? 1,
-    delayMs: msOf(`${at}.delay`, given.delay) ?? 0,
-    failureAction,
-    monitorMs: msOf(`${at}.monitor`, given.monitor) ?? 5_000,
-    maxFailureRatio: given.max_failure_ratio ?? 0,
-    order: updateOrder,
-  });
+  if (context.service.deploy?.[`${which}_config`] === undefined || isOneShot(context))
+    return undefined;
+  return UpdateConfig.create({ ...updateDefaults, ...plainOf(context, updates[which]) });
 }

@@ -15,14 +15,13 @@ import { stringify } from 'yaml';
 import { parseYaml } from '../../yaml/yaml-value.ts';
 import { allVolumeFields } from './volume-sizes.ts';
 import { attribute, located } from './extension.ts';
-import { plainName } from '../../service/settings/setting.ts';
 
 const mountFields = ['shared', 'scratch'];
 
 /** `x-tessera: {shared: true}` on a volume or on one mount: several tasks may write to it at once. */
 function sharedIn(at: string, given: unknown, fields: readonly string[]): boolean | undefined {
   if (given === undefined || given === null) return undefined;
-  return located(at, fields, plainName, () => {
+  return located(at, () => {
     const value = parseYaml(at, stringify(given)).fields(fields).get('shared');
     return value && parseBoolean('shared', value.text());
   });
@@ -48,7 +47,7 @@ function scratchOf(context: ServiceContext, at: string, mount: ComposeMount): Mo
   const { type, source = '', target, [attribute]: given } = mount;
   if (given === undefined || given === null) return undefined;
   const where = `services.${context.key}.${at}.${attribute}`;
-  const name = located(where, mountFields, plainName, () =>
+  const name = located(where, () =>
     parseYaml(where, stringify(given)).fields(mountFields).get('scratch')?.text(),
   );
   if (name === undefined) return undefined;

@@ -138,8 +138,8 @@ export function serviceOf(context: ServiceContext): ServiceSpec {
     }),
     mode: modeOf(context),
     job: jobOf(context),
-    update: updateOf(context, 'update_config'),
-    rollback: updateOf(context, 'rollback_config'),
+    update: updateOf(context, 'update'),
+    rollback: updateOf(context, 'rollback'),
     endpoint: endpointOf(context),
     dependsOn: dependenciesOf(context),
   });

@@ -19,7 +19,7 @@ export function storageOf(
   const [extension, size] = [volume?.[attribute], volume?.driver_opts?.['size']];
   if ((extension ?? size) === undefined) return undefined;
   const at = `volumes.${key}.${extension ? attribute : 'driver_opts'}`;
-  return located(at, allVolumeFields, plainName, () => {
+  return located(at, () => {
     const given = parseYaml(at, stringify(extension ?? {})).fields(allVolumeFields);
     const storage = storageInFile(
       (field) => given.get(field)?.text() ?? (field === 'size' ? size : undefined),

@@ -3,7 +3,6 @@ import { stringify } from 'yaml';
 import { UsageError } from '#lib';
 import { parseChoice } from '../../scalars/choice.ts';
 import { parseBoolean } from '../../scalars/key-value.ts';
-import { plainName } from '../../service/settings/setting.ts';
 import { parseYaml } from '../../yaml/yaml-value.ts';
 import type { YamlValue } from '../../yaml/yaml-value.ts';
 import { attribute, located } from '../convert/extension.ts';
@@ -59,7 +58,7 @@ export function traefikSettingsOf(project: ComposeProject): TraefikSettings {
   const given = (project[attribute] as { readonly traefik?: unknown } | null | undefined)?.traefik;
   if (given === undefined || given === null)
     return { convert: undefined, middlewares: new Map(), entryPoints: new Map() };
-  return located(settingsAt, [], plainName, () => {
+  return located(settingsAt, () => {
     const all = parseYaml(settingsAt, stringify(given));
     const fields = all.fields(['convert', 'middlewares', 'entrypoints']);
     const named = <T>(field: string, read: (value: YamlValue) => T): ReadonlyMap<string, T> =>

@@ -6,7 +6,6 @@ import { merged } from './list-setting.ts';
 import type { ListSetting } from './list-setting.ts';
 import type { Setting } from './setting.ts';
 
-/** Applied before `replicas`, which an autoscaled service refuses. */
 export const noAutoscaleSetting: Setting = {
   name: 'no-autoscale',
   type: 'boolean',

@@ -1,38 +1,18 @@
-/** Settings for health, readiness and startup checks. */
+/** Settings for the tests of health, readiness and startup checks. */
 import { HealthCheck, HttpHealthTest } from '#proto';
-import type { ContainerSpec, ServiceSpec } from '#proto';
+import type { ServiceSpec } from '#proto';
 import { UsageError } from '#lib';
 import { portMax } from '../../limits.ts';
-import { parseDuration } from '../../scalars/duration.ts';
 import { parseInteger } from '../../scalars/integer.ts';
-import { containerOf, editContainer } from '../edit.ts';
+import { containerOf, editCheck, editContainer } from '../edit.ts';
 import type { ListSetting } from './list-setting.ts';
 import { merged } from './list-setting.ts';
-import { countMax } from './setting.ts';
 import type { Setting, NameOf } from './setting.ts';
 
 type Field = 'health' | 'readiness' | 'startup';
 
-/** Removes the whole check if none of its fields is set. */
-function editCheck(
-  spec: ServiceSpec,
-  field: Field,
-  changes: Partial<HealthCheck> | undefined,
-): ServiceSpec {
-  return editContainer(spec, (container): ContainerSpec => {
-    const { [field]: present = HealthCheck.create(), ...rest } = container;
-    if (changes === undefined) return rest as ContainerSpec;
-    // Any other setting re-enables the image's check.
-    const test = present.test?.kind === 'isDisabled' ? undefined : present.test;
-    const check: HealthCheck = { ...present, test, ...changes };
-    const { usesTaskAddress: _, ...settings } = check;
-    const isEmpty = Object.values(settings).every((value) => value === undefined);
-    return { ...rest, ...(isEmpty ? {} : { [field]: check }) } as ContainerSpec;
-  });
-}
-
-const editHealth = (spec: ServiceSpec, changes: Partial<HealthCheck>): ServiceSpec =>
-  editCheck(spec, 'health', changes);
+const withTest = (spec: ServiceSpec, field: Field, test: HealthCheck['test']): ServiceSpec =>
+  editCheck(spec, field, (check) => ({ ...check, test }));
 
 function httpOf(spec: ServiceSpec, field: Field): HttpHealthTest | undefined {
   const test = containerOf(spec)[field]?.test;
@@ -63,57 +43,31 @@ const parseTcp = (flag: string, text: string): HealthCheck['test'] => ({
   tcpPort: parseInteger(flag, text, 1, portMax),
 });
 
-type TimeField =
-  | 'intervalMs'
-  | 'timeoutMs'
-  | 'startPeriodMs'
-  | 'startIntervalMs'
-  | 'initialDelayMs';
+const parseCommand = (_: string, line: string): HealthCheck['test'] =>
+  line === '' ? undefined : { kind: 'command', command: { args: [line], isShell: true } };
 
-const time = (name: string, field: TimeField): Setting => ({
-  name: `health-${name}`,
-  set: (spec, value, flag) =>
-    editHealth(spec, { [field]: parseDuration(flag, value) || undefined }),
-});
+const parsers = {
+  cmd: parseCommand,
+  http: parseHttp(false),
+  https: parseHttp(true),
+  tcp: parseTcp,
+  grpc: parseGrpc,
+};
 
-/** An empty command, 0 and 0s reset a value to the image's. */
-export const healthSettings: readonly Setting[] = [
-  {
-    name: 'health-cmd',
-    set: (spec, line) =>
-      editHealth(spec, {
-        test:
-          line === '' ? undefined : { kind: 'command', command: { args: [line], isShell: true } },
-      }),
-  },
-  ...['http', 'https'].map(
-    (scheme): Setting => ({
-      name: `health-${scheme}`,
-      set: (spec, value, flag) =>
-        editHealth(spec, {
-          test: parseHttp(scheme === 'https')(flag, value, httpOf(spec, 'health')),
-        }),
-    }),
-  ),
-  {
-    name: 'health-tcp',
-    set: (spec, value, flag) => editHealth(spec, { test: parseTcp(flag, value) }),
-  },
-  {
-    name: 'health-grpc',
-    set: (spec, value, flag) => editHealth(spec, { test: parseGrpc(flag, value) }),
-  },
-  time('interval', 'intervalMs'),
-  time('timeout', 'timeoutMs'),
-  time('initial-delay', 'initialDelayMs'),
-  time('start-period', 'startPeriodMs'),
-  time('start-interval', 'startIntervalMs'),
-  {
-    name: 'health-retries',
-    type: 'number',
-    set: (spec, value, flag) =>
-      editHealth(spec, { retries: parseInteger(flag, value, 0, countMax) || undefined }),
-  },
+/** An empty command resets a health check to the image's. An empty test removes the other checks. */
+const testsOf = (prefix: string, field: Field): readonly Setting[] =>
+  Object.entries(parsers).map(([name, parse]) => ({
+    name: `${prefix}-${name}`,
+    set: (spec, text, flag) =>
+      text === '' && field !== 'health'
+        ? editCheck(spec, field, () => HealthCheck.create())
+        : withTest(spec, field, parse(flag, text, httpOf(spec, field))),
+  }));
+
+export const testSettings: readonly Setting[] = [
+  ...testsOf('health', 'health'),
+  ...testsOf('ready', 'readiness'),
+  ...testsOf('startup', 'startup'),
   {
     name: 'no-healthcheck',
     type: 'boolean',
@@ -123,54 +77,9 @@ export const healthSettings: readonly Setting[] = [
             ...container,
             health: HealthCheck.create({ test: { kind: 'isDisabled', isDisabled: true } }),
           }))
-        : editHealth(spec, {}),
+        : editCheck(spec, 'health', (check) => check),
   },
 ];
-
-/** An empty test removes the check, and 0 resets a value to its default. */
-function checkSettings(
-  prefix: string,
-  field: Field,
-  counts: readonly ('retries' | 'successes')[],
-): readonly Setting[] {
-  const test = (
-    name: string,
-    parse: (flag: string, text: string, present?: HttpHealthTest) => HealthCheck['test'],
-  ): Setting => ({
-    name: `${prefix}-${name}`,
-    set: (spec, text, flag) =>
-      editCheck(
-        spec,
-        field,
-        text === '' ? undefined : { test: parse(flag, text, httpOf(spec, field)) },
-      ),
-  });
-  const duration = (name: string, key: TimeField): Setting => ({
-    name: `${prefix}-${name}`,
-    set: (spec, value, flag) =>
-      editCheck(spec, field, { [key]: parseDuration(flag, value) || undefined }),
-  });
-  const count = (key: string): Setting => ({
-    name: `${prefix}-${key}`,
-    type: 'number',
-    set: (spec, value, flag) =>
-      editCheck(spec, field, { [key]: parseInteger(flag, value, 0, countMax) || undefined }),
-  });
-  return [
-    test('cmd', (_flag, line) => ({ kind: 'command', command: { args: [line], isShell: true } })),
-    test('http', parseHttp(false)),
-    test('https', parseHttp(true)),
-    test('tcp', parseTcp),
-    test('grpc', parseGrpc),
-    duration('interval', 'intervalMs'),
-    duration('timeout', 'timeoutMs'),
-    duration('initial-delay', 'initialDelayMs'),
-    ...counts.map(count),
-  ];
-}
-
-export const readinessSettings = checkSettings('ready', 'readiness', ['retries', 'successes']);
-export const startupSettings = checkSettings('startup', 'startup', ['retries']);
 
 const headerName = (line: string): string => line.replace(/:.*/s, '').toLowerCase();
 
@@ -187,7 +96,7 @@ function headerList(prefix: string, field: Field): ListSetting {
       throw new UsageError(
         `${flag} needs ${nameOf(`${prefix}-http`)} or ${nameOf(`${prefix}-https`)}`,
       );
-    return editCheck(spec, field, { test: { kind: 'http', http: { ...http, headers } } });
+    return withTest(spec, field, { kind: 'http', http: { ...http, headers } });
   };
   return {
     name: `${prefix}-header`,

@@ -13,6 +13,7 @@ import { networkLists } from './network-lists.ts';
 import { placementLists } from './placement-lists.ts';
 import { publishList } from './publish-list.ts';
 import { genericResourceList } from './resource-settings.ts';
+import { forSetting } from './setting.ts';
 import type { SettingGroup, NameOf } from './setting.ts';
 import { optionKey } from './settings.ts';
 import { runtimeLists } from './runtime-options.ts';
@@ -143,7 +144,7 @@ const mountList: ListSetting = {
     })),
 };
 
-export const listGroups: readonly SettingGroup<ListSetting>[] = [
+const listGroups: readonly SettingGroup<ListSetting>[] = [
   {
     heading: 'General',
     settings: [
@@ -217,14 +218,17 @@ export const listGroups: readonly SettingGroup<ListSetting>[] = [
   },
 ];
 
-export const lists: readonly ListSetting[] = listGroups.flatMap((group) => group.settings);
+export const lists = listGroups.flatMap(({ heading, settings }) =>
+  settings.map((list) => ({ ...list, heading })),
+);
 
 /** Applies the lists of a new service. */
 export function addLists(spec: ServiceSpec, flags: Flags, env: Env, nameOf: NameOf): ServiceSpec {
   let changed = spec;
   for (const list of lists) {
     const texts = flags[optionKey(list.name)] as readonly string[] | undefined;
-    if (texts !== undefined) changed = list.add(changed, texts, nameOf(list.name), env, nameOf);
+    if (texts === undefined) continue;
+    changed = forSetting(list.name, () => list.add(changed, texts, nameOf(list.name), env, nameOf));
   }
   return changed;
 }

@@ -1,71 +1,13 @@
-/** Settings that the container runtime applies: ulimits, security options, devices, OOM score. */
-import { DeviceMapping, ResourceRequirements, SecurityOptions } from '#proto';
+/** Settings that the container runtime applies: ulimits, security options, devices. */
+import { DeviceMapping, SecurityOptions } from '#proto';
 import type { Ulimit } from '#proto';
 import { UsageError } from '#lib';
-import { oomScoreMax } from '../../limits.ts';
-import { parseBytes } from '../../scalars/bytes.ts';
 import { splitDevice } from '../../scalars/devices.ts';
 import { parseInteger } from '../../scalars/integer.ts';
 import { parseSecurityOption } from '../syntax/security-option.ts';
-import { containerOf, editContainer, editTask } from '../edit.ts';
+import { containerOf, editContainer } from '../edit.ts';
 import type { ListSetting } from './list-setting.ts';
 import { merged } from './list-setting.ts';
-import type { Setting } from './setting.ts';
-
-export const processSettings: readonly Setting[] = [
-  {
-    name: 'init',
-    type: 'boolean',
-    set: (spec, value) =>
-      editContainer(spec, (container) => ({ ...container, hasInit: value === 'true' })),
-  },
-  {
-    name: 'privileged',
-    type: 'boolean',
-    set: (spec, value) =>
-      editContainer(spec, (container) => ({ ...container, isPrivileged: value === 'true' })),
-  },
-  {
-    name: 'share-process-namespace',
-    type: 'boolean',
-    set: (spec, value) => editTask(spec, (task) => ({ ...task, isPidShared: value === 'true' })),
-  },
-];
-
-export const storageSettings: readonly Setting[] = [
-  {
-    name: 'fs-group',
-    set: (spec, value, flag) =>
-      editTask(spec, ({ fsGroup: _removed, ...task }) =>
-        value === '' || value === 'none'
-          ? task
-          : { ...task, fsGroup: parseInteger(flag, value, 0) },
-      ),
-  },
-];
-
-export const memorySettings: readonly Setting[] = [
-  {
-    name: 'memory-swap',
-    set: (spec, value, flag) =>
-      editTask(spec, (task) => {
-        const resources = task.resources ?? ResourceRequirements.create();
-        const memorySwapBytes = value === '-1' ? -1 : parseBytes(flag, value);
-        if (memorySwapBytes !== 0) return { ...task, resources: { ...resources, memorySwapBytes } };
-        const { memorySwapBytes: _removed, ...rest } = resources;
-        return { ...task, resources: rest };
-      }),
-  },
-  {
-    name: 'oom-score-adj',
-    type: 'number',
-    set: (spec, value, flag) =>
-      editContainer(spec, (container) => ({
-        ...container,
-        oomScoreAdj: parseInteger(flag, value, -oomScoreMax, oomScoreMax),
-      })),
-  },
-];
 
 /** "nofile=1024:4096", "core=-1". */
 function parseUlimit(flag: string, text: string): Ulimit {

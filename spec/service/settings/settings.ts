@@ -1,65 +1,73 @@
-/** The fields of a service that have a single value. Service files, and the flags and help of tsctl, come from this table. */
+/** The fields of a service that have a single value. Service files, and the flags and help of tsctl, come from this list. */
 import type { ServiceSpec } from '#proto';
+import { byFlag } from '../../catalogue/settings.ts';
+import type { Entry } from '../../catalogue/settings.ts';
+import type { Message } from '../../catalogue/table.ts';
 import { parseBoolean } from '../../scalars/key-value.ts';
-import { editTask } from '../edit.ts';
-import { containerSettings } from './container-settings.ts';
-import { healthSettings, readinessSettings, startupSettings } from './health-settings.ts';
-import { jobSettings } from './job-settings.ts';
-import { placementSettings, slotSettings } from './placement-settings.ts';
-import { resourceSettings } from './resource-settings.ts';
-import { memorySettings, processSettings, storageSettings } from './runtime-options.ts';
-import type { SettingGroup, Setting, NameOf } from './setting.ts';
-import { restartSettings, updateSettings } from './update-settings.ts';
-import { EndpointMode, EndpointSpec } from '#proto';
-import { parseDuration } from '../../scalars/duration.ts';
-import { parseChoice } from '../../scalars/choice.ts';
+import { editCheck, editContainer, editUpdate } from '../edit.ts';
+import { autoscaleSetting, noAutoscaleSetting } from './autoscale-settings.ts';
+import { countSettings } from './count-settings.ts';
 import { socketSetting } from './docker-socket.ts';
+import { testSettings } from './health-settings.ts';
+import { forSetting } from './setting.ts';
+import type { Heading, NameOf, Setting } from './setting.ts';
 
-const modes = { vip: EndpointMode.VIP, dnsrr: EndpointMode.DNSRR };
+type Change = <T>(message: T) => T;
 
-function setEndpointMode(spec: ServiceSpec, value: string, flag: string): ServiceSpec {
-  const mode = parseChoice(flag, value, modes);
-  return { ...spec, endpoint: { ...(spec.endpoint ?? EndpointSpec.create()), mode } };
+/** The messages that are not simply created when they are missing, by their path. */
+const editors: Readonly<Record<string, (spec: ServiceSpec, change: Change) => ServiceSpec>> = {
+  'spec.task.containers': editContainer,
+  'spec.task.containers.health': (spec, change) => editCheck(spec, 'health', change),
+  'spec.task.containers.readiness': (spec, change) => editCheck(spec, 'readiness', change),
+  'spec.task.containers.startup': (spec, change) => editCheck(spec, 'startup', change),
+  'spec.update': (spec, change) => editUpdate(spec, 'update', change),
+  'spec.rollback': (spec, change) => editUpdate(spec, 'rollback', change),
+};
+
+/** Replaces the value of a field. Undefined unsets it. */
+function edited(spec: ServiceSpec, entry: Entry, next: (old: unknown) => unknown): ServiceSpec {
+  const { name, parent } = entry;
+  const change = ((message: Message) => {
+    const { [name]: old, ...rest } = message;
+    const value = next(old);
+    return value === undefined ? rest : { ...message, [name]: value };
+  }) as Change;
+  if (parent === undefined) return change(spec);
+  return (
+    editors[parent.path]?.(spec, change) ??
+    edited(spec, parent, (old) => change(old ?? parent.row.codec?.create()))
+  );
 }
 
-/** Rounded up to whole seconds; 0 = off. */
-function setSessionAffinity(spec: ServiceSpec, value: string, flag: string): ServiceSpec {
-  const sessionAffinitySeconds = Math.ceil(parseDuration(flag, value) / 1000);
-  return {
-    ...spec,
-    endpoint: { ...(spec.endpoint ?? EndpointSpec.create()), sessionAffinitySeconds },
-  };
+const types: Readonly<Record<string, Setting['type']>> = { boolean: 'boolean', integer: 'number' };
+
+/** Those that do more than to set one field. */
+const coded = [
+  noAutoscaleSetting,
+  autoscaleSetting,
+  socketSetting,
+  ...countSettings,
+  ...testSettings,
+];
+
+function settingOf(name: string, entry: Entry): Setting | undefined {
+  const { value, help } = entry.row;
+  if (value === undefined || help === undefined) return coded.find((one) => one.name === name);
+  const set: Setting['set'] = (spec, text, flag) =>
+    edited(spec, entry, () => value.parse(flag, text));
+  return { name, type: types[value.kind], set };
 }
 
-const endpointSettings: readonly Setting[] = [
-  {
-    name: 'endpoint-mode',
-    set: setEndpointMode,
+/** In the order of the catalogue. */
+export const settings: readonly (Setting & { readonly heading: Heading })[] = [...byFlag].flatMap(
+  ([name, entry]) => {
+    const setting = settingOf(name, entry);
+    return setting === undefined ? [] : [{ ...setting, heading: entry.heading ?? 'General' }];
   },
-  {
-    name: 'session-affinity',
-    set: setSessionAffinity,
-  },
-  {
-    name: 'domainname',
-    set: (spec, domainName) => editTask(spec, (task) => ({ ...task, domainName })),
-  },
-];
+);
 
-export const settingGroups: readonly SettingGroup<Setting>[] = [
-  { heading: 'Container', settings: [...containerSettings, ...processSettings, socketSetting] },
-  { heading: 'Health', settings: [...healthSettings, ...readinessSettings, ...startupSettings] },
-  { heading: 'Storage', settings: storageSettings },
-  { heading: 'Network', settings: endpointSettings },
-  { heading: 'Resources', settings: [...resourceSettings, ...memorySettings] },
-  { heading: 'Placement', settings: [...placementSettings, ...slotSettings] },
-  { heading: 'Restarts', settings: restartSettings },
-  { heading: 'Updates', settings: updateSettings('update') },
-  { heading: 'Rollbacks', settings: updateSettings('rollback') },
-  { heading: 'Jobs', settings: jobSettings },
-];
-
-export const settings: readonly Setting[] = settingGroups.flatMap((group) => group.settings);
+/** An autoscaled service refuses `replicas`, so `no-autoscale` comes first. */
+const inOrder = [noAutoscaleSetting, ...settings.filter(({ name }) => name !== 'no-autoscale')];
 
 /** The key of a field's value in `Flags`: "limitCpu". */
 export const optionKey = (name: string): string =>
@@ -77,11 +85,13 @@ export function textOf(flags: Flags, key: string): string | undefined {
 /** Applies the settings that are present in `flags`. */
 export function applySettings(spec: ServiceSpec, flags: Flags, nameOf: NameOf): ServiceSpec {
   let changed = spec;
-  for (const { name, type, set } of settings) {
+  for (const { name, type, set } of inOrder) {
     const text = textOf(flags, optionKey(name));
     if (text === undefined) continue;
     const flag = nameOf(name);
-    changed = set(changed, type === 'boolean' ? `${parseBoolean(flag, text)}` : text, flag, nameOf);
+    changed = forSetting(name, () =>
+      set(changed, type === 'boolean' ? `${parseBoolean(flag, text)}` : text, flag, nameOf),
+    );
   }
   return changed;
 }

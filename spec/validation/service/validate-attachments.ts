@@ -1,8 +1,8 @@
 /** Validates a service's networks, DNS and endpoint on their own; conflicts with others: service-networks.ts. */
 import { formatIpAddress, parseIpAddress } from '#lib';
-import { EndpointMode, EndpointModeNames, PublishMode, UpdateOrder } from '#proto';
+import { EndpointMode, PublishMode, UpdateOrder } from '#proto';
 import type { DnsConfig, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from '#proto';
-import { invalid, quoted, requireCount, requireDuration, requireEnum } from '../invalid.ts';
+import { invalid, quoted, requireCount } from '../invalid.ts';
 import { limits } from '../../limits.ts';
 import { validateNames } from './validate-names.ts';
 import { validatePolicies } from './validate-policies.ts';
@@ -19,7 +19,6 @@ const aliasPattern =
   /^(?=.{1,253}$)[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?(?:\.[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?)*$/;
 const domainPattern = /^(?=.{1,253}$)[a-zA-Z0-9_-]{1,63}(?:\.[a-zA-Z0-9_-]{1,63})*\.?$/;
 const optionPattern = /^[a-z0-9-]{1,32}(?::\d{1,5})?$/;
-const affinitySecondsMax = 86_400;
 
 /** The address in canonical form; INVALID_SPEC when it is invalid. */
 function requireAddress(field: string, what: string, text: string): string {
@@ -124,7 +123,6 @@ export function validateAttachments(task: TaskSpec): void {
 export function validateEndpoint(spec: ServiceSpec): void {
   const { endpoint } = spec;
   const mode = endpoint?.mode ?? EndpointMode.VIP;
-  requireEnum('spec.endpoint.mode', '--endpoint-mode', mode, EndpointModeNames);
   const ingress = endpoint?.ports.find((port) => port.mode === PublishMode.INGRESS);
   if (mode === EndpointMode.DNSRR && ingress !== undefined)
     throw invalid(
@@ -139,12 +137,9 @@ export function validateEndpoint(spec: ServiceSpec): void {
       `--publish ${ingress.targetPort} with mode ingress cannot be used with --network ${own.network}:` +
         ' its tasks have no address of their own',
     );
-  const seconds = endpoint?.sessionAffinitySeconds ?? 0;
-  const field = 'spec.endpoint.session_affinity_seconds';
-  requireDuration(field, '--session-affinity', seconds * 1_000, 0, affinitySecondsMax * 1_000);
-  if (seconds > 0 && mode === EndpointMode.DNSRR)
+  if (endpoint?.sessionAffinitySeconds && mode === EndpointMode.DNSRR)
     throw invalid(
-      field,
+      'spec.endpoint.session_affinity_seconds',
       '--session-affinity requires --endpoint-mode vip: with dnsrr clients choose the task',
     );
   requireCount('spec.allow_from', '--allow-from', spec.allowFrom, limits.allowFromMax);

@@ -1,6 +1,6 @@
 import type { ContainerSpec, HealthCheck } from '#proto';
 import { invalid, quoted, requireCount } from '../invalid.ts';
-import { requireDuration, requireRange, byteLength } from '../invalid.ts';
+import { requireRange, byteLength } from '../invalid.ts';
 import { limits, portMax } from '../../limits.ts';
 
 /** A printable path without spaces: it goes into the HTTP request line. */
@@ -70,8 +70,6 @@ function validateCheck(at: string, check: HealthCheck, flag: string): void {
         `the values of ${flag}-header have more than ${headersBytesMax} bytes together: shorten them`,
       );
   }
-  if (test?.kind === 'tcpPort')
-    requireRange(`${at}.tcp_port`, `${flag}-tcp`, test.tcpPort, 1, portMax);
   if (test?.kind === 'grpc') {
     requireRange(`${at}.grpc.port`, `${flag}-grpc port`, test.grpc.port, 1, portMax);
     if (!grpcServicePattern.test(test.grpc.service))
@@ -80,13 +78,4 @@ function validateCheck(at: string, check: HealthCheck, flag: string): void {
         `invalid ${flag}-grpc ${quoted(test.grpc.service)}: use PORT[/SERVICE] with at most 100 characters`,
       );
   }
-  const times = [
-    ['interval_ms', `${flag}-interval`, check.intervalMs],
-    ['timeout_ms', `${flag}-timeout`, check.timeoutMs],
-    ['start_period_ms', `${flag}-start-period`, check.startPeriodMs],
-    ['start_interval_ms', `${flag}-start-interval`, check.startIntervalMs],
-    ['initial_delay_ms', `${flag}-initial-delay`, check.initialDelayMs],
-  ] as const;
-  for (const [field, name, value = 0] of times)
-    requireDuration(`${at}.${field}`, name, value, 0, limits.healthDurationMsMax);
 }

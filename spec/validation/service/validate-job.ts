@@ -1,13 +1,12 @@
 /** Validates job settings, and rejects settings that do not apply to jobs. */
-import { ConcurrencyPolicyNames } from '#proto';
-import type { JobConfig, JobSchedule, ServiceSpec } from '#proto';
+import type { JobSchedule, ServiceSpec } from '#proto';
 import { scheduleProblem } from '../cron-schedule-io.ts';
-import { invalid, quoted, requireDuration, requireEnum, requireRange } from '../invalid.ts';
+import { invalid, quoted } from '../invalid.ts';
 import { limits } from '../../limits.ts';
 
 function validateSchedule(schedule: JobSchedule): void {
   const at = 'spec.job.schedule';
-  const { cron, timezone, concurrency, startingDeadlineMs } = schedule;
+  const { cron, timezone } = schedule;
   if (cron === '')
     throw invalid(
       `${at}.cron`,
@@ -23,22 +22,6 @@ function validateSchedule(schedule: JobSchedule): void {
       `--schedule ${quoted(cron)}: ${problem}; use minute, hour, day, month and weekday, e.g. '0 3 * * *',` +
         ' and a --timezone such as Europe/Paris',
     );
-  requireEnum(`${at}.concurrency`, '--concurrency', concurrency, ConcurrencyPolicyNames);
-  const { durationMsMax, runsKeptMax } = limits;
-  const kept = schedule.completedRunsKept ?? 0;
-  const failed = schedule.failedRunsKept ?? 0;
-  const late = '--starting-deadline';
-  requireDuration(`${at}.starting_deadline_ms`, late, startingDeadlineMs, 0, durationMsMax);
-  requireRange(`${at}.completed_runs_kept`, '--completed-runs-kept', kept, 0, runsKeptMax);
-  requireRange(`${at}.failed_runs_kept`, '--failed-runs-kept', failed, 0, runsKeptMax);
-}
-
-function validateConfig({ backoffLimit = 0, deadlineMs, ttlMs = 0, schedule }: JobConfig): void {
-  const { attemptsMax, durationMsMax } = limits;
-  requireRange('spec.job.backoff_limit', '--backoff-limit', backoffLimit, 0, attemptsMax);
-  requireDuration('spec.job.deadline_ms', '--deadline', deadlineMs, 0, durationMsMax);
-  requireDuration('spec.job.ttl_ms', '--ttl', ttlMs, 0, durationMsMax);
-  if (schedule !== undefined) validateSchedule(schedule);
 }
 
 /** Two containers at once would write to the same files. */
@@ -64,7 +47,7 @@ function validateStandalone({ task, mode, job }: ServiceSpec): void {
 
 /** INVALID_SPEC for the first invalid field. */
 export function validateJob(spec: ServiceSpec): void {
-  const { job, mode } = spec;
+  const { job } = spec;
   validateStandalone(spec);
   if (spec.mode?.kind !== 'replicatedJob' && spec.mode?.kind !== 'globalJob') {
     if (job === undefined) return;
@@ -74,17 +57,11 @@ export function validateJob(spec: ServiceSpec): void {
         ' replicated-job or global-job',
     );
   }
-  if (mode?.kind === 'replicatedJob') {
-    const { completions, maxConcurrent } = mode.replicatedJob;
-    const at = 'spec.replicated_job';
-    requireRange(`${at}.completions`, '--replicas', completions, 0, limits.replicasMax);
-    requireRange(`${at}.max_concurrent`, '--max-concurrent', maxConcurrent, 0, limits.replicasMax);
-  }
   for (const kind of ['update', 'rollback'] as const)
     if (spec[kind] !== undefined)
       throw invalid(
         `spec.${kind}`,
         `--${kind}-* flags cannot be used with a job: an update starts it again instead of replacing tasks`,
       );
-  if (job !== undefined) validateConfig(job);
+  if (job?.schedule !== undefined) validateSchedule(job.schedule);
 }

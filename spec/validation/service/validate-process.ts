@@ -1,6 +1,6 @@
 /** How a container's processes start: command, environment, user and stop. */
 import type { ContainerSpec } from '#proto';
-import { invalid, quoted, requireCount, requireDuration, byteLength } from '../invalid.ts';
+import { invalid, quoted, requireCount, byteLength } from '../invalid.ts';
 import { limits } from '../../limits.ts';
 
 const userPattern = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,63})?$/;
@@ -97,11 +97,4 @@ export function validateProcess(at: string, container: ContainerSpec): void {
       `${at}.stop_signal`,
       `invalid --stop-signal ${quoted(container.stopSignal)}: use a name such as SIGTERM`,
     );
-  requireDuration(
-    `${at}.stop_grace_period_ms`,
-    '--stop-grace-period',
-    container.stopGracePeriodMs ?? 0,
-    0,
-    limits.durationMsMax,
-  );
 }

@@ -1,7 +1,7 @@
 /** Validates runtime options of a container: ulimits, security options, devices, swap. */
 import type { ContainerSpec, DeviceMapping, ResourceRequirements, Ulimit } from '#proto';
 import { invalid, quoted, requireCount, requireRange } from '../invalid.ts';
-import { limits, oomScoreMax } from '../../limits.ts';
+import { limits } from '../../limits.ts';
 
 /** Resources of setrlimit(2), with docker's names. */
 const ulimitNames = [
@@ -33,11 +33,10 @@ function validateDevice(at: string, { source, target, access }: DeviceMapping): 
 }
 
 export function validateRuntimeOptions(at: string, container: ContainerSpec): void {
-  const { ulimits, devices, oomScoreAdj, security } = container;
+  const { ulimits, devices, security } = container;
   requireCount(`${at}.ulimits`, '--ulimit', ulimits, ulimitNames.length);
   for (const [index, ulimit] of ulimits.entries())
     validateUlimit(`${at}.ulimits[${index}]`, ulimit);
-  requireRange(`${at}.oom_score_adj`, '--oom-score-adj', oomScoreAdj, -oomScoreMax, oomScoreMax);
   requireCount(`${at}.devices`, '--device', devices, limits.devicesMax);
   for (const [index, device] of devices.entries())
     validateDevice(`${at}.devices[${index}]`, device);
@@ -50,10 +49,10 @@ export function validateRuntimeOptions(at: string, container: ContainerSpec): vo
 }
 
 /** `memorySwapBytes` is the total of memory and swap. */
-export function validateMemorySwap(requirements: ResourceRequirements): void {
+export function validateMemorySwap(owner: string, requirements: ResourceRequirements): void {
   const { memorySwapBytes: swap, limits: limit } = requirements;
   if (swap === undefined) return;
-  const at = 'spec.task.resources.memory_swap_bytes';
+  const at = `${owner}.memory_swap_bytes`;
   const memory = limit?.memoryBytes ?? 0;
   if (memory === 0) throw invalid(at, '--memory-swap requires --limit-memory');
   if (swap !== -1 && swap < memory)

@@ -1,14 +1,15 @@
-import { FailureAction, FailureActionNames, ServiceSpec, mainContainer } from '#proto';
-import { UpdateOrderNames, clusterMountsOf, UpdateOrder, StartOrderNames } from '#proto';
+import { FailureAction, ServiceSpec, UpdateOrder, clusterMountsOf, mainContainer } from '#proto';
+import { service } from '../../catalogue/service.ts';
+import { validateRanges } from '../../catalogue/walk.ts';
 import {
   fillText,
   fillTemplates,
   hasTemplates,
   sampleFacts,
 } from '../../template/task-templates.ts';
-import type { DisruptionConfig, TaskSpec, UpdateConfig, ResourceRequirements } from '#proto';
+import type { TaskSpec, ResourceRequirements } from '#proto';
 import type { TaskFacts } from '../../template/task-templates.ts';
-import { invalid, quoted, requireDuration, requireEnum, requireRange } from '../invalid.ts';
+import { invalid, quoted } from '../invalid.ts';
 import { limits } from '../../limits.ts';
 import { validateAttachments, validateEndpoint } from './validate-attachments.ts';
 import { validateContainer } from './validate-container.ts';
@@ -28,7 +29,6 @@ import { validateDockerSockets } from './validate-docker-socket.ts';
 
 /** Settings of services whose tasks are not interchangeable. */
 function validateSlots(spec: ServiceSpec): void {
-  requireEnum('spec.start_order', '--start-order', spec.startOrder, StartOrderNames);
   const isReplicated = spec.mode?.kind === 'replicated';
   if (spec.startOrder !== 0 && !isReplicated)
     throw invalid('spec.start_order', '--start-order ordered requires --mode replicated');
@@ -153,52 +153,16 @@ function validateOwnResources(at: string, resources: ResourceRequirements): void
     );
 }
 
-function validateUpdateConfig(kind: 'update' | 'rollback', config: UpdateConfig): void {
-  const at = `spec.${kind}`;
-  const { durationMsMax, replicasMax } = limits;
-  requireRange(`${at}.parallelism`, `--${kind}-parallelism`, config.parallelism, 0, replicasMax);
-  requireDuration(`${at}.delay_ms`, `--${kind}-delay`, config.delayMs, 0, durationMsMax);
-  requireDuration(`${at}.monitor_ms`, `--${kind}-monitor`, config.monitorMs, 0, durationMsMax);
-  requireRange(`${at}.canary`, `--${kind}-canary`, config.canary ?? 0, 0, replicasMax);
-  requireRange(`${at}.partition`, 'the partition', config.partition ?? 0, 0, replicasMax);
-  const startMs = config.startTimeoutMs ?? 0;
-  requireDuration(`${at}.start_timeout_ms`, `--${kind}-start-timeout`, startMs, 0, durationMsMax);
-  const action = config.failureAction;
-  requireEnum(`${at}.failure_action`, `--${kind}-failure-action`, action, FailureActionNames);
-  requireEnum(`${at}.order`, `--${kind}-order`, config.order, UpdateOrderNames);
-  if (kind === 'rollback' && action === FailureAction.ROLLBACK)
-    throw invalid(
-      `${at}.failure_action`,
-      '--rollback-failure-action rollback is not supported: use pause or continue',
-    );
-  const ratio = config.maxFailureRatio;
-  if (!(ratio >= 0 && ratio <= 1))
-    throw invalid(
-      `${at}.max_failure_ratio`,
-      `--${kind}-max-failure-ratio ${ratio} is out of range: use 0 to 1`,
-    );
-}
-
 function validateCanaryPercent({ update, rollback, routes }: ServiceSpec): void {
   if (rollback?.canaryPercent)
     throw invalid('spec.rollback.canary_percent', 'a rollback has no canary tasks');
   if (!update?.canaryPercent) return;
   const at = 'spec.update.canary_percent';
   const flag = '--update-canary-percent';
-  requireRange(at, flag, update.canaryPercent, 0, 99);
   if (!update.canary)
     throw invalid(at, `${flag} needs canary tasks: add --update-canary 1, or set it to 0`);
   if (routes.every(({ redirect }) => redirect !== undefined))
     throw invalid(at, `${flag} divides the requests to routes: add --route, or set it to 0`);
-}
-
-function validateDisruption({ maxUnavailable }: DisruptionConfig): void {
-  const at = 'spec.disruption';
-  const what = '--max-unavailable';
-  if (maxUnavailable?.kind === 'count')
-    requireRange(`${at}.count`, what, maxUnavailable.count, 0, limits.replicasMax);
-  if (maxUnavailable?.kind === 'percent')
-    requireRange(`${at}.percent`, `${what} (percent)`, maxUnavailable.percent, 0, 100);
 }
 
 /** Takes a normalised spec (`normaliseSpec`). INVALID_SPEC or UNIMPLEMENTED for the first invalid field. */
@@ -207,16 +171,18 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   validateLabels('spec.labels', '--label', spec.labels);
   if (spec.task === undefined)
     throw invalid('spec.task', 'the service has no task spec: specify an image');
+  if (spec.rollback?.failureAction === FailureAction.ROLLBACK)
+    throw invalid(
+      'spec.rollback.failure_action',
+      '--rollback-failure-action rollback is not supported: use pause or continue',
+    );
+  validateRanges(service, spec);
   validateTask(withSampleValues(spec, spec.task));
   if (mainContainer(spec.name, spec.task)?.resources !== undefined)
     throw invalid(
       'spec.task.containers.resources',
       "the main container has the task's limits and reservations: move them to spec.task.resources",
     );
-  if (spec.mode?.kind === 'replicated') {
-    const { replicas } = spec.mode.replicated;
-    requireRange('spec.replicated.replicas', '--replicas', replicas, 0, limits.replicasMax);
-  }
   if (
     spec.mode?.kind.startsWith('global') === true &&
     (spec.task.placement?.replicasMaxPerNode ?? 0) !== 0
@@ -229,10 +195,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   validateJob(spec);
   validateSlots(spec);
   validateAutoscale(spec);
-  if (spec.update !== undefined) validateUpdateConfig('update', spec.update);
-  if (spec.rollback !== undefined) validateUpdateConfig('rollback', spec.rollback);
   validateCanaryPercent(spec);
-  if (spec.disruption !== undefined) validateDisruption(spec.disruption);
   validatePorts(spec.endpoint?.ports ?? []);
   validateEndpoint(spec);
   validateRoutes(spec.routes);

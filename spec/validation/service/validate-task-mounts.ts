@@ -2,13 +2,11 @@
 import { MountKind } from '#proto';
 import type { Mount, TaskSpec } from '#proto';
 import { limits } from '../../limits.ts';
-import { byteLength, invalid, quoted, requireRange } from '../invalid.ts';
+import { byteLength, invalid, quoted } from '../invalid.ts';
 import { volumeNamePattern } from '../validate-volume.ts';
 
 /** The kernel's limit for one part of a path. */
 const nameBytesMax = 255;
-/** The OCI runtimes' limit. */
-const groupMax = 2 ** 31 - 1;
 
 export function validateSubpath(at: string, { kind, source, target, subpath, file }: Mount): void {
   if (subpath === '') return;
@@ -40,7 +38,6 @@ export function validateScratch(at: string, mount: Mount): void {
 }
 
 export function validateTaskMounts(at: string, task: TaskSpec): void {
-  requireRange(`${at}.fs_group`, '--fs-group', task.fsGroup ?? 0, 0, groupMax);
   const first = new Map<string, Mount>();
   for (const { mounts } of [...task.initContainers, ...task.containers])
     for (const mount of mounts.filter(({ kind }) => kind === MountKind.SCRATCH)) {

@@ -242,7 +242,7 @@ const refused: readonly (readonly [ServiceSpec, string])[] = [
   ],
   [
     restart({ delayMs: 2000, delayMaxMs: 1000 }),
-    'INVALID_SPEC: --restart-delay-max 1s is below --restart-delay 2s: raise it',
+    'INVALID_SPEC: --restart-max-delay 1s is below --restart-delay 2s: raise it',
   ],
   [
     task({ hostname: 'no_underscore' }),

@@ -15,7 +15,6 @@ import {
   SecurityOptions,
   ServiceAffinity,
   ServiceSpec,
-  StackSpec,
   SubnetConfig,
   TaskSelector,
   Toleration,
@@ -23,11 +22,9 @@ import {
   VolumeBackupPolicy,
   VolumeSpec,
 } from '#proto';
-import type { MessageCodec } from '#proto';
 import { defaultCapabilities } from '#agent/runtime/containerd/oci/capabilities';
 import { liveTasksPort } from '#agent/network/live-tasks/peer-link';
 import { encryptedVxlanPort } from '#agent/network/wireguard/tunnel-address';
-import { classifications } from '#manager/access/confinement/fields';
 import { stackSpecOf } from '#spec/compose/convert/stack-spec';
 import type { LocalFile } from '#spec/compose/local-file';
 import { aGrant } from '../../../_support/callers.ts';
@@ -47,32 +44,6 @@ import {
   root,
 } from '../../../_support/two-stacks.ts';
 import type { Shape } from '../../../_support/two-stacks.ts';
-
-test('every field of every spec that users write is classified exactly once', (t) => {
-  const codecs = new Set([StackSpec as unknown as MessageCodec<never>]);
-  for (const { typeName, fields } of codecs) {
-    for (const { message } of fields) if (message !== undefined) codecs.add(message());
-    const {
-      harmless = [],
-      checkedElsewhere = [],
-      rules = {},
-    } = classifications.get(typeName) ?? {};
-    const isListed = ({ name, message }: (typeof fields)[number]): boolean =>
-      message === undefined || name in rules;
-    t.deepEqual(
-      [...harmless, ...checkedElsewhere, ...Object.keys(rules)].toSorted(),
-      fields
-        .filter(isListed)
-        .map(({ name }) => name)
-        .toSorted(),
-      `classify the fields of ${typeName} in manager/access/confinement/fields.ts`,
-    );
-  }
-  t.deepEqual(
-    [...classifications.keys()].toSorted(),
-    [...codecs].map(({ typeName }) => typeName).toSorted(),
-  );
-});
 
 const container = (init: Partial<ContainerSpec>): Shape => ({ container: init });
 const security = (init: Partial<SecurityOptions>): Shape =>

@@ -77,7 +77,7 @@ test('a schedule that has no effect causes a warning', (t) => {
 test('errors in x-tessera name the volume', (t) => {
   const refused = (given: unknown): string => t.throws(() => convert(given))?.message ?? '';
   t.regex(refused({ every: '1h' }), /^volumes\.db\.x-tessera: unknown field 'every'/);
-  t.regex(refused({ 'backup-every': '1h' }), /^volumes\.db\.x-tessera: backups need both --backup/);
+  t.regex(refused({ 'backup-every': '1h' }), /^volumes\.db\.x-tessera: backups need both backup-/);
   t.regex(
     refused({ 'backup-every': 'none' }),
     /'tsctl volume update --backup-every none shop_db'$/,
