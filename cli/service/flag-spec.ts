@@ -1,11 +1,14 @@
 /** Service specs from flags and service files, with errors that name the flag or the place in the file. */
 import { ClusterError, UsageError, hasCode } from '#lib';
+import { faultOf, reworded } from '#spec/catalogue/faults';
+import { namesIn } from '#spec/catalogue/table';
 import { createSpec, updateSpec } from '#spec/service/create-spec';
 import type { Sources } from '#spec/service/create-spec';
 import { flagOf } from '../flags/shared-flags.ts';
 import type { LocatedText } from '#spec/yaml/yaml-value';
 import type { Locations } from '#spec/service/file-fields';
 import { parseYaml } from '#spec/yaml/yaml-value';
+import { SettingError } from '#spec/service/settings/setting';
 import { optionKey } from '#spec/service/settings/settings';
 import type { Flags } from '#spec/service/settings/settings';
 import type { DescribedContainer, DescribedService } from '#spec/service/service-file';
@@ -26,26 +29,36 @@ export const specFromFlags = (
 export const changedSpec = (spec: ServiceSpec, flags: Flags, env: Sources['env']): ServiceSpec =>
   updateSpec(spec, flags, env, flagOf);
 
-/** Rewrites "--replicas 'x': ..." to "web.yaml:4:11: replicas 'x': ..." if the value is from the file. */
-function withLocation(locations: Locations, message: string): string | undefined {
-  const quoted = ({ text }: LocatedText): boolean =>
-    text !== '' && (message.includes(`'${text}'`) || message.includes(JSON.stringify(text)));
-  const field = /^--([a-z-]+)/.exec(message)?.[1];
-  if (field === undefined) {
-    const found = [...locations.values()].flat().find(quoted);
-    return found && `${found.location}: ${message}`;
-  }
-  const texts = locations.get(field);
-  const found = texts?.find(quoted) ?? texts?.[0];
-  return found && `${found.location}: ${message.slice(2)}`;
+/** The settings that an error may be about; empty if it does not say. */
+function settingsOf(error: UsageError | ClusterError): readonly string[] {
+  if (error instanceof SettingError) return [error.setting];
+  if (!(error instanceof ClusterError)) return [];
+  return faultOf(error).entries.flatMap(({ row }) => namesIn(row.flag));
 }
 
-/** Adds the location to an error about a value from the file. Other errors are returned unchanged. */
-export function locateError(locations: Locations, error: unknown): unknown {
+/**
+ * Makes "web.yaml:4:11: replicas 'x': ..." of an error about a value from the file. Other errors are returned unchanged.
+ * `containers`: the file's init containers and sidecars.
+ */
+export function locateError(
+  ofService: Locations,
+  error: unknown,
+  containers: readonly DescribedContainer[] = [],
+): unknown {
   const isOfSpec = hasCode(error, 'INVALID_SPEC') || hasCode(error, 'INVALID_ARGUMENT');
   if (!(error instanceof UsageError) && !isOfSpec) return error;
-  const message = withLocation(locations, error.message);
-  if (message === undefined) return error;
+  const container = error instanceof ClusterError ? faultOf(error).container : undefined;
+  const locations = (container?.isInit && containers[container.index]?.locations) || ofService;
+  const names = settingsOf(error);
+  const own = names.flatMap((name) => locations.get(name) ?? []);
+  // Of several values, it is the one that the error quotes.
+  const isQuoted = ({ text }: LocatedText): boolean =>
+    text !== '' && [`'${text}'`, JSON.stringify(text)].some((one) => error.message.includes(one));
+  const found =
+    (names.length === 0 ? [...locations.values()].flat() : own).find(isQuoted) ?? own[0];
+  if (found === undefined) return error;
+  const cause = reworded(error.message, (flag) => (locations.has(flag) ? flag : undefined));
+  const message = `${found.location}: ${cause}`;
   return error instanceof UsageError
     ? new UsageError(message)
     : new ClusterError(error.code, message, { details: error.details, cause: error });

@@ -12,6 +12,7 @@ import type {
 import { projectFiles } from './project-files-io.ts';
 import { collect, flagOf } from '../flags/shared-flags.ts';
 import type { SupportReport } from '#spec/compose/check-support';
+import { locatedInProject } from '#spec/compose/check-stack';
 import type { Sources } from '#spec/compose/convert/context';
 import { boundPaths, convertProject } from '#spec/compose/convert/stack-spec';
 import type { ConvertedStack } from '#spec/compose/convert/stack-spec';
@@ -66,6 +67,8 @@ export interface ReadStack {
   readonly fileValues: ReadonlySet<string>;
   /** The credentials among the variables, also those of the shell. */
   readonly credentials: readonly string[];
+  /** Gives a manager's error about a field of `spec` its place in the files. */
+  readonly located: (error: unknown) => unknown;
 }
 
 /** Converts the files for the cluster. `name` defaults to the project name. Without `builds`, images are only named, not built. */
@@ -137,6 +140,7 @@ export async function convertFiles(
     idle,
     fileValues,
     credentials: unlessPublic(credentials, names),
+    located: (error) => locatedInProject(read, spec, error),
   };
 }
 

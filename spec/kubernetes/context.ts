@@ -59,6 +59,8 @@ export interface Workload {
   readonly service: ServiceSpec;
   /** The pod's `spec`. `serviceAccountName` and `automountServiceAccountToken` are read from it later. */
   readonly pod: Field;
+  /** The specs of its job, and of the autoscaler and the budget that apply to it, for errors. */
+  readonly sources: { readonly job: Field; readonly autoscaler?: Field; readonly budget?: Field };
   /** What selectors match. */
   readonly podLabels: Readonly<Record<string, string>>;
   /** Of all containers. */

@@ -2,12 +2,14 @@
 import { ClusterError, UsageError } from '#lib';
 import { StackSpec } from '#proto';
 import type { ServiceSpec } from '#proto';
+import { faultOf } from '../catalogue/faults.ts';
 import type { ConvertedStack } from '../compose/convert/stack-spec.ts';
 import { together } from '../compose/problem.ts';
 import { stackLabel } from '../stack-label.ts';
 import { checkedStack, requireNoInnerConflict } from '../validation/index.ts';
 import type { Context, Existing, KubernetesObject, Made, Workload } from './context.ts';
 import { differenceWarnings } from './differences.ts';
+import { workloadProblem } from './faults.ts';
 import { checkHook, eventsOf, hookOf, isHook, isInstalledOnce, isKept, isTest } from './hooks.ts';
 import type { Hook } from './hooks.ts';
 import { namespaceOf, selectObjects, supportTables } from './kinds.ts';
@@ -131,18 +133,21 @@ function checkRoles(workload: Workload, context: Context, options: ManifestOptio
   );
 }
 
-/** Runs the managers' checks, and says which object their errors are about. */
-function validate(spec: StackSpec, parts: readonly Made<PartName>[]): void {
+/** Runs the managers' checks, and says which object and field their errors are about. */
+function validate(spec: StackSpec, names: readonly Made<PartName>[], { reaches }: Parts): void {
   try {
     requireNoInnerConflict(checkedStack(spec));
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const [, type, name, cause = ''] = /^(\w+) '?([^\s:']+)'?:? (.*)$/s.exec(error.message) ?? [];
-    const part = parts.findLast(
-      ({ made }) => made.name === name && made.type === type?.replace('test', 'service'),
+    const fault = faultOf(error);
+    const part = names.findLast(({ made }) =>
+      [`${made.type} ${made.name}`, `test ${made.name}`].includes(fault.object),
     );
     if (part === undefined) throw new UsageError(error.message);
-    throw part.object.root.problem(cause.startsWith('is ') ? error.message : cause);
+    const reach = reaches.find(({ workload }) => workload.object === part.object);
+    throw reach !== undefined && part.made.type === 'service'
+      ? workloadProblem(reach.workload, fault)
+      : part.object.root.problem(fault.cause);
   }
 }
 
@@ -186,7 +191,7 @@ function assemble(context: Context, parts: Parts, report: Report): ConvertedMani
   for (const { object, made } of parts.services.filter((one) => isTest(one.object)))
     report.attempt(object, () => {
       const part = { object, made: { type: 'service', name: made.name } } as const;
-      validate(StackSpec.create({ name: stack, tests: [made] }), [part]);
+      validate(StackSpec.create({ name: stack, tests: [made] }), [part], parts);
     });
   const services = parts.services.filter(({ object }) => !report.hasFailed(object));
   const madeOf = <T>(list: readonly Made<T>[]): readonly T[] => list.map(({ made }) => made);
@@ -217,7 +222,11 @@ function assemble(context: Context, parts: Parts, report: Report): ConvertedMani
       })),
     ),
   ];
-  validate({ ...spec, services: madeOf(services.filter(({ object }) => !isTest(object))) }, names);
+  validate(
+    { ...spec, services: madeOf(services.filter(({ object }) => !isTest(object))) },
+    names,
+    parts,
+  );
   const files = names.filter(({ made }) => made.type === 'secret' || made.type === 'config');
   return {
     spec,

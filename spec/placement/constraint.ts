@@ -51,7 +51,7 @@ function invalid(text: string, problem: string): ClusterError {
   return new ClusterError(
     'INVALID_SPEC',
     `constraint "${text}": ${problem}: use KEY==VALUE or KEY!=VALUE, e.g. node.labels.zone==a`,
-    { details: { constraint: text } },
+    { details: { constraint: text, field: 'spec.task.placement.constraints' } },
   );
 }
 
@@ -115,7 +115,7 @@ export function parsePreference(text: string): ConstraintKey {
   throw new ClusterError(
     'INVALID_SPEC',
     `placement preference "${text}" is invalid: use spread=node.labels.NAME`,
-    { details: { preference: text } },
+    { details: { preference: text, field: 'spec.task.placement.preferences' } },
   );
 }
 

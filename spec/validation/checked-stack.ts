@@ -22,14 +22,14 @@ interface Labelled {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Runs `work`, and prefixes its errors with the object's name. */
+/** Runs `work`, whose errors are about the object `what`, as in `service shop_web`. Their details and their text say so. */
 export function within<T>(what: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const { code, details, message } = error;
-    throw new ClusterError(code, `${what}: ${message}`, { details, cause: error });
+    const details = { ...error.details, object: what };
+    throw new ClusterError(error.code, `${what}: ${error.message}`, { details, cause: error });
   }
 }
 

@@ -13,7 +13,7 @@ import { addContainers, serviceFromFile, withCommandLine } from '../../service/f
 import { addServiceFlags } from '../../service/service-flags.ts';
 import { followService } from '../../service/progress/follow.ts';
 import { withOwnLogin } from '../../image/registry-auth.ts';
-import type { Locations } from '#spec/service/file-fields';
+import type { DescribedService } from '#spec/service/service-file';
 import { addWaitFlags, timeoutOf } from '../../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../../service/progress/wait-flags.ts';
 
@@ -96,7 +96,7 @@ the lists 'init-containers' and 'sidecars':
       const answer = await connection
         .call(ControlService.createService, { spec, isImageUnresolved: !options.resolveImage })
         .catch((error: unknown) => {
-          throw locateError(described.locations, error);
+          throw locateError(described.locations, error, described.containers);
         });
       for (const warning of answer.warnings) cli.terminal.err(`tsctl: warning: ${warning}\n`);
       const id = answer.service?.id ?? '';
@@ -118,7 +118,7 @@ async function describedSpec(
   image: string | undefined,
   args: readonly string[],
   options: Options,
-): Promise<{ readonly spec: ServiceSpec; readonly locations: Locations }> {
+): Promise<{ readonly spec: ServiceSpec } & Pick<DescribedService, 'locations' | 'containers'>> {
   const { from } = options;
   const filed =
     from === undefined
@@ -131,8 +131,8 @@ async function describedSpec(
   for (const warning of [...texts].flatMap(([path, text]) => envFileWarnings(path, text)))
     cli.terminal.err(`tsctl: warning: ${warning}\n`);
   const sources = { env: cli.env, readFile: (path: string) => texts.get(path) ?? '' };
-  const locations: Locations = filed?.locations ?? new Map();
+  const { locations = new Map(), containers = [] } = filed ?? {};
   const make = (): ServiceSpec => specFromFlags(runs.image, runs.args, flags, sources);
-  const spec = addContainers(withLocations(locations, make), filed?.containers ?? [], sources);
-  return { spec, locations };
+  const spec = addContainers(withLocations(locations, make), containers, sources);
+  return { spec, locations, containers };
 }

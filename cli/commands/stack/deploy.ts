@@ -104,7 +104,7 @@ async function deploy(cli: Cli, name: string | undefined, options: Options): Pro
     timeoutMs,
     ...(options.only === undefined ? {} : { isPartial: true }),
   };
-  const { spec, fileValues, credentials } = await describedStack(cli, name, options);
+  const { spec, fileValues, credentials, located } = await describedStack(cli, name, options);
   const connection = await cli.connect();
   const request = { ...settings, hiddenValues: valuesIn(spec, fileValues) };
   await hidingCredentials(cli, credentials, (quiet) =>
@@ -115,7 +115,9 @@ async function deploy(cli: Cli, name: string | undefined, options: Options): Pro
           isDetached: options.detach === true,
           isQuiet: options.quiet === true,
         }),
-  );
+  ).catch((error: unknown) => {
+    throw located(error);
+  });
 }
 
 async function describedStack(

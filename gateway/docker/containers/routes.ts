@@ -1,6 +1,7 @@
 /** The routes of containers and execs. */
 import type { Routes } from '../http/route.ts';
 import { archiveRoutes } from './archive.ts';
+import { inDockerWords } from '../specs/faults.ts';
 import { createContainer } from './create.ts';
 import { execRoutes } from './exec.ts';
 import { listRoutes } from './list.ts';
@@ -13,7 +14,7 @@ import { stopRoutes } from './stop.ts';
 
 export function containerRoutes(attachments: Attachments): Routes {
   return {
-    'POST /containers/create': createContainer,
+    'POST /containers/create': inDockerWords('dockerRun', createContainer),
     ...listRoutes,
     ...renameRoutes,
     ...containerLogRoutes(attachments),

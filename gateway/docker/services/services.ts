@@ -7,6 +7,7 @@ import { empty, json } from '../http/reply.ts';
 import type { Routes } from '../http/route.ts';
 import { networksById } from '../objects/network-json.ts';
 import { withDefaults } from '../specs/to-docker.ts';
+import { inDockerWords } from '../specs/faults.ts';
 import { findService } from './find-service.ts';
 import { serviceJson } from './service-json.ts';
 import { createService, updateService } from './write-service.ts';
@@ -47,8 +48,8 @@ export const serviceRoutes: Routes = {
     return json({ ...shown, Spec: withDefaults(shown.Spec) });
   },
 
-  'POST /services/create': createService,
-  'POST /services/{ref}/update': updateService,
+  'POST /services/create': inDockerWords('docker', createService),
+  'POST /services/{ref}/update': inDockerWords('docker', updateService),
 
   async 'DELETE /services/{ref}'(request) {
     const { id } = await findService(request, request.ref);

@@ -24,7 +24,13 @@ const autoscaled: Change = (context, workloads, spec) => {
     );
   if (!workloads.some(({ object }) => object === target)) spec.ignore();
   return workloads.map((one) =>
-    one.object === target ? { ...one, service: withAutoscaler(one.service, spec) } : one,
+    one.object === target
+      ? {
+          ...one,
+          service: withAutoscaler(one.service, spec),
+          sources: { ...one.sources, autoscaler: spec },
+        }
+      : one,
   );
 };
 
@@ -38,7 +44,11 @@ const budgeted: Change = (_, workloads, spec) => {
   if (selected.length === 0) spec.ignore();
   return workloads.map((one) =>
     selected.includes(one.service)
-      ? { ...one, service: withBudget(one.service, spec, selected) }
+      ? {
+          ...one,
+          service: withBudget(one.service, spec, selected),
+          sources: { budget: spec, ...one.sources },
+        }
       : one,
   );
 };

@@ -154,5 +154,5 @@ export function workloadOf(
     endpoint: hostPorts.length === 0 ? undefined : EndpointSpec.create({ ports: hostPorts }),
     ...settingsOf(shared.context, outline, converted),
   });
-  return { object, service, pod, podLabels: labels, ports, subdomain };
+  return { object, service, pod, sources: { job: spec }, podLabels: labels, ports, subdomain };
 }

@@ -140,9 +140,9 @@ test('files are not sent to managers that would ignore them', async (t) => {
 test('config runs the checks of the managers, and names the place', async (t) => {
   const many = Array.from({ length: 201 }, (_, at) => `s${at}: {image: a}`).join();
   const cases = {
-    'services: {a: {image: UPPER}}': /compose.yaml:1:\d+: services.a: invalid image reference/,
+    'services: {a: {image: UPPER}}': /compose.yaml:1:\d+: services.a.image: invalid image/,
     'services: {a: {image: a, ports: ["80:1"]}, b: {image: a, ports: ["80:2"]}}':
-      /services.b: port 80 is also published by service shop_a/,
+      /services.b.ports: port 80 is also published by service shop_a/,
     'volumes: {v: {driver_opts: {type: cifs}}}': /:1:\d+: volumes.v: .*cifs/,
     [`services: {${many}}`]: /services per stack: too many entries \(201\)/,
   };
@@ -192,7 +192,7 @@ test('chart lint runs the checks of the managers', async (t) => {
     join(dirname(file), 'web'),
   ]);
   t.is(code, 1);
-  t.regex(out, /\[ERROR\] .*a\.yaml:1:\d+: services\.a: invalid image reference/);
+  t.regex(out, /\[ERROR\] .*a\.yaml:1:\d+: services\.a\.image: invalid image/);
 });
 
 test('options that are all empty mean an ordinary volume', async (t) => {
