@@ -5,6 +5,7 @@ import { signalName } from '../specs/container-from-docker.ts';
 import { familiarImage, nameIn, protocols } from '../specs/names.ts';
 import { isSame } from '../specs/is-same.ts';
 import { shownSpec } from '../specs/notes.ts';
+import { plainToDocker } from '../specs/plain.ts';
 import { shownMounts } from '../specs/task-socket.ts';
 import { taskToDocker } from '../specs/to-docker.ts';
 import { restartPolicyOf, hasRunFlag } from './container.ts';
@@ -149,16 +150,16 @@ const asSpelled = (capabilities: readonly string[], given: readonly string[] = [
 const each = <Value>(value: Value, names: string): Readonly<Record<string, Value>> =>
   Object.fromEntries(names.split(' ').map((name) => [name, value]));
 
-/** What a task cannot have. Clients compare these too, or read them without a check. */
+/** What a task cannot have, or has not set. Clients compare these too, or read them without a check. */
 const unsetFields = {
   ...each('', 'ContainerIDFile VolumeDriver Cgroup CgroupParent PidMode UTSMode UsernsMode'),
   ...each('', 'Isolation CpusetCpus CpusetMems'),
   ...each(0, 'CpuShares CpuPeriod CpuQuota CpuRealtimePeriod CpuRealtimeRuntime CpuCount'),
-  ...each(0, 'CpuPercent BlkioWeight IOMaximumIOps IOMaximumBandwidth'),
+  ...each(0, 'CpuPercent BlkioWeight IOMaximumIOps IOMaximumBandwidth OomScoreAdj'),
   ...each(null, 'VolumesFrom Links DeviceCgroupRules DeviceRequests MemorySwappiness'),
   ...each(null, 'BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps'),
   ...each(null, 'BlkioDeviceReadIOps BlkioDeviceWriteIOps'),
-  ...each(false, 'PublishAllPorts OomKillDisable'),
+  ...each(false, 'PublishAllPorts OomKillDisable Privileged ReadonlyRootfs'),
   ConsoleSize: [0, 0],
   IpcMode: 'private',
 };
@@ -183,6 +184,8 @@ export function hostConfigJson(container: Container, written: Written) {
   const { memoryBytes = 0 } = limits ?? {};
   return {
     ...unsetFields,
+    Init: host.Init === false ? false : undefined,
+    ...plainToDocker('HostConfig', main),
     ...mountFields(shownMounts(main), written.given),
     PortBindings:
       (means(() => portsOf(host), ports) ? host.PortBindings : undefined) ??
@@ -197,10 +200,7 @@ export function hostConfigJson(container: Container, written: Written) {
     DnsSearch: spec.dns?.search ?? [],
     ExtraHosts: orNull(spec.hosts),
     GroupAdd: orNull(main.groups),
-    Privileged: main.isPrivileged,
-    ReadonlyRootfs: main.isReadOnly,
     SecurityOpt: securityOptions(container, written),
-    Init: main.hasInit || (host.Init === false ? false : undefined),
     Sysctls: shown.Sysctls,
     Ulimits: orNull(shown.Ulimits),
     Devices: main.devices.map(({ source, target, access }) => ({
@@ -208,7 +208,6 @@ export function hostConfigJson(container: Container, written: Written) {
       PathInContainer: target || source,
       CgroupPermissions: access || 'rwm',
     })),
-    OomScoreAdj: main.oomScoreAdj,
     Memory: memoryBytes,
     MemoryReservation: reservations?.memoryBytes ?? 0,
     MemorySwap: memorySwapBytes ?? 2 * memoryBytes,

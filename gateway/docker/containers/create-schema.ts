@@ -40,7 +40,7 @@ const hostConfig = struct(
     Init: flag,
     IpcMode: text,
     Isolation: text,
-    OomScoreAdj: asInService,
+    OomScoreAdj: integer(Number.MIN_SAFE_INTEGER),
     Privileged: flag,
     ReadonlyRootfs: flag,
     SecurityOpt: texts,

@@ -12,6 +12,7 @@ import { unlessZero } from '../specs/container-from-docker.ts';
 import { specFromDocker } from '../specs/from-docker.ts';
 import { networkOfId, protocols } from '../specs/names.ts';
 import { withNotes } from '../specs/notes.ts';
+import { plainFromDocker } from '../specs/plain.ts';
 import { refuse } from '../specs/refuse.ts';
 import { serviceSpecSchema } from '../specs/schema.ts';
 import type { DockerSpec } from '../specs/schema.ts';
@@ -100,14 +101,11 @@ export function asService(given: CreateBody): DockerSpec {
         StopGracePeriod: given.StopTimeout && given.StopTimeout * 1e9,
         Mounts: mountsOf(given),
         Groups: host.GroupAdd,
-        Init: host.Init,
         Isolation: host.Isolation,
-        ReadOnly: host.ReadonlyRootfs,
         CapabilityAdd: host.CapAdd?.map((name) => name.toUpperCase()),
         CapabilityDrop: host.CapDrop?.map((name) => name.toUpperCase()),
         Sysctls: host.Sysctls,
         Ulimits: host.Ulimits,
-        OomScoreAdj: host.OomScoreAdj,
         DNSConfig: { Nameservers: host.Dns, Search: host.DnsSearch, Options: host.DnsOptions },
       },
       Resources: {
@@ -228,12 +226,12 @@ export function jobSpec(name: string, given: CreateBody, common: DockerSpec): Se
   const size = given.Tty ? terminalSizeOf(host.ConsoleSize) : undefined;
   const container: ContainerSpec = {
     ...main,
+    ...plainFromDocker('HostConfig', host),
     labels: {
       ...main.labels,
       [runLabel]: flags,
       ...(size && { [terminalLabel]: `${size.columns}x${size.rows}` }),
     },
-    isPrivileged: host.Privileged ?? false,
     security: securityOf(host),
     devices: (host.Devices ?? []).map((one) =>
       DeviceMapping.create({

@@ -5,6 +5,7 @@ import { cleanSubpath } from '#spec/service/syntax/mount';
 import { isZero } from '../http/schema.ts';
 import { mountKinds, msOf } from './names.ts';
 import { RefusedField, invalidField, refuse, unsupportedField } from './refuse.ts';
+import { plainFromDocker } from './plain.ts';
 import type { DockerContainer, DockerFile, DockerMount } from './schema.ts';
 
 const at = 'TaskTemplate.ContainerSpec';
@@ -150,25 +151,20 @@ export const signalName = (given = ''): string =>
 
 /** Without the host name, the hosts and the DNS settings, which belong to the task. */
 export function containerFromDocker(given: DockerContainer): ContainerSpec {
-  const { Isolation = '', StopGracePeriod } = given;
+  const { Isolation = '' } = given;
   refuse(`${at}.Isolation`, !['', 'default'].includes(Isolation), 'it is for Windows; use default');
   if (given.Configs?.some(({ Runtime }) => Runtime !== undefined) === true)
     throw unsupportedField(`${at}.Configs.Runtime`, 'it is for Windows containers; use File');
   return ContainerSpec.create({
     image: given.Image ?? '',
+    ...plainFromDocker('ContainerSpec', given),
     labels: given.Labels ?? {},
     command: given.Command ?? [],
     args: given.Args ?? [],
     env: given.Env ?? [],
-    workingDirectory: given.Dir ?? '',
-    user: given.User ?? '',
     groups: given.Groups ?? [],
     security: securityOf(given.Privileges),
-    hasInit: given.Init ?? false,
     stopSignal: signalName(given.StopSignal),
-    stopGracePeriodMs: StopGracePeriod === undefined ? undefined : msOf(StopGracePeriod),
-    tty: given.TTY ?? false,
-    isReadOnly: given.ReadOnly ?? false,
     mounts: (given.Mounts ?? []).map(mountOf),
     health: healthOf(given.Healthcheck),
     secrets: (given.Secrets ?? []).map((one) =>
@@ -183,6 +179,5 @@ export function containerFromDocker(given: DockerContainer): ContainerSpec {
     ulimits: (given.Ulimits ?? []).map(({ Name = '', Soft = 0, Hard = 0 }) =>
       Ulimit.create({ name: Name, soft: Soft, hard: Hard }),
     ),
-    oomScoreAdj: given.OomScoreAdj ?? 0,
   });
 }

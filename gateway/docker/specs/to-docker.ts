@@ -6,6 +6,7 @@ import { imageWithDigest } from '#spec/service/image-digest';
 import { unlessZero } from './container-from-docker.ts';
 import * as names from './names.ts';
 import { nameIn, nanosecondsOf } from './names.ts';
+import { plainToDocker } from './plain.ts';
 import type { DockerContainer, DockerFile, DockerMount, DockerPort } from './schema.ts';
 import type { DockerSpec, DockerTask, DockerUpdate } from './schema.ts';
 import { shownMounts } from './task-socket.ts';
@@ -75,16 +76,11 @@ const containerJson = (task: TaskSpec, one: ContainerSpec, image: string): Docke
   Args: list(one.args),
   Hostname: task.hostname || undefined,
   Env: list(one.env),
-  Dir: one.workingDirectory || undefined,
-  User: one.user || undefined,
+  ...plainToDocker('ContainerSpec', one),
   Groups: list(one.groups),
   Privileges: privilegesJson(one.security),
-  Init: one.hasInit || undefined,
   StopSignal: one.stopSignal || undefined,
-  TTY: one.tty || undefined,
-  ReadOnly: one.isReadOnly || undefined,
   Mounts: list(shownMounts(one).map(mountJson)),
-  StopGracePeriod: one.stopGracePeriodMs && nanosecondsOf(one.stopGracePeriodMs),
   Healthcheck: healthJson(one.health),
   Hosts: list(task.hosts.map((line) => line.replace(/^([^:]*):(.*)$/, '$2 $1'))),
   DNSConfig: unlessZero({
@@ -113,7 +109,6 @@ const containerJson = (task: TaskSpec, one: ContainerSpec, image: string): Docke
   Ulimits: list(
     one.ulimits.map(({ name, hard, soft }) => ({ Name: name, Hard: hard, Soft: soft })),
   ),
-  OomScoreAdj: one.oomScoreAdj || undefined,
 });
 
 const amountsJson = (resources: Resources | undefined) => ({
