@@ -160,6 +160,8 @@ export interface ContainerPlan {
   readonly sysctls: Readonly<Record<string, string>>;
   readonly limits: Resources | undefined;
   readonly reservations: Resources | undefined;
+  /** Replaces the weight that the CPU reservation gives; 1,024 is the default. */
+  readonly cpuShares?: number | undefined;
   /** Memory and swap together; -1 = unlimited, undefined = the default. */
   readonly memorySwapBytes: number | undefined;
   /** The task's network namespace, e.g. /run/netns/ts-abc; empty = the host's. */

@@ -78,6 +78,7 @@ export function containerPlan(input: ContainerPlanInput): ContainerPlan {
     sysctls: spec.sysctls,
     limits: resources?.limits,
     reservations: resources?.reservations,
+    cpuShares: spec.cpuShares,
     memorySwapBytes: resources?.memorySwapBytes,
     ...(specPath === undefined ? {} : { specPath }),
     networkNamespacePath: input.networkNamespacePath,

@@ -40,7 +40,6 @@ const advice: Readonly<Record<string, string>> = {
   '--cidfile <file>': "use 'tsctl service ps'",
   '--cpu-period <n>': cpus,
   '--cpu-quota <n>': cpus,
-  '-c, --cpu-shares <n>': cpus,
   '--cpus <n>': 'use --limit-cpu',
   '--cpuset-cpus <cpus>': cpuSet,
   '--cpuset-mems <nodes>': cpuSet,

@@ -30,6 +30,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'ContainerSpec.health': 1,
   'ContainerSpec.ulimits': 1,
   'ContainerSpec.oomScoreAdj': 1,
+  'ContainerSpec.cpuShares': 8,
   'ContainerSpec.secrets': 1,
   'ContainerSpec.security': 1,
   'ContainerSpec.isPrivileged': 1,

@@ -30628,6 +30628,7 @@ export interface ContainerSpec {
   readonly hasInit: boolean;
   readonly ulimits: readonly Ulimit[];
   readonly oomScoreAdj: number;
+  readonly cpuShares?: number | undefined;
   readonly security?: SecurityOptions | undefined;
   readonly isPrivileged: boolean;
   readonly devices: readonly DeviceMapping[];
@@ -30669,6 +30670,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     { name: 'hasInit', number: 40, type: 'bool', shape: 'one' },
     { name: 'ulimits', number: 41, type: 'object', shape: 'list', message: (): MessageCodec<never> => Ulimit as MessageCodec<never> },
     { name: 'oomScoreAdj', number: 42, type: 'int32', shape: 'one' },
+    { name: 'cpuShares', number: 860, type: 'uint32', shape: 'one' },
     { name: 'security', number: 43, type: 'object', shape: 'one', message: (): MessageCodec<never> => SecurityOptions as MessageCodec<never> },
     { name: 'isPrivileged', number: 44, type: 'bool', shape: 'one' },
     { name: 'devices', number: 45, type: 'object', shape: 'list', message: (): MessageCodec<never> => DeviceMapping as MessageCodec<never> },
@@ -30721,6 +30723,7 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
     if (m.hasInit !== false) w.uint32(320).bool(m.hasInit);
     for (const v of m.ulimits) Ulimit.write(v, w.uint32(330).fork()).ldelim();
     if (m.oomScoreAdj !== 0) w.uint32(336).int32(m.oomScoreAdj);
+    if (m.cpuShares !== undefined) w.uint32(6880).uint32(m.cpuShares);
     if (m.security !== undefined) SecurityOptions.write(m.security, w.uint32(346).fork()).ldelim();
     if (m.isPrivileged !== false) w.uint32(352).bool(m.isPrivileged);
     for (const v of m.devices) DeviceMapping.write(v, w.uint32(362).fork()).ldelim();
@@ -30811,6 +30814,9 @@ export const ContainerSpec: MessageCodec<ContainerSpec> = {
           break;
         case 42:
           m.oomScoreAdj = r.int32();
+          break;
+        case 860:
+          m.cpuShares = r.uint32();
           break;
         case 43:
           m.security = SecurityOptions.read(r, r.uint32() + r.pos);

@@ -7,9 +7,9 @@ import { health, readiness, startup } from './checks.ts';
 import { capabilityNeed, mountAccess, sysctlNeed, ulimitNeed } from './container-access.ts';
 import { hiddenText, hiddenVariables, hiddenWords } from './hidden.ts';
 import { resources } from './resources.ts';
-import { checked, each, onNode, open, ruled, setting, table } from './table.ts';
+import { checked, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
 import type { Pairs } from './table.ts';
-import { duration, integer, onOff, text } from './values.ts';
+import { duration, integer, onOff, orDefault, text } from './values.ts';
 import type { Value } from './values.ts';
 
 const commandLine: Value<readonly string[]> = {
@@ -30,6 +30,10 @@ const signal: Value<string> = {
 
 const onNodeIfSet = (what: string) => ruled((isSet: boolean) => isSet && onNode(what));
 const notNegative = ruled((score: number) => score < 0 && onNode('a negative --oom-score-adj'));
+/** More would take processor time from other stacks, and unlike a reservation would not count towards a quota. */
+const upToTheDefault = ruled(
+  (shares: number) => shares > 1_024 && onStacks('--cpu-shares above 1024', 'reserve CPUs instead'),
+);
 /** A longer grace period would hold up the drain of a node. */
 const upToAnHour = ruled(
   (ms: number) => ms > 3_600_000 && onNode('--stop-grace-period above 1h', 'shorten it'),
@@ -201,6 +205,14 @@ export const container = table(proto.ContainerSpec, {
     compose: 'oom_score_adj',
     docker: 'ContainerSpec.OomScoreAdj',
     dockerRun: 'HostConfig.OomScoreAdj',
+  }),
+  cpuShares: setting('cpu-shares', orDefault(integer(0, 262_144)), upToTheDefault, {
+    heading: 'Resources',
+    short: 'c',
+    help: 'CPU weight on a busy node, instead of the one from --reserve-cpu; 1024 is the weight of one reserved CPU',
+    label: 'CPU shares',
+    compose: 'cpu_shares',
+    dockerRun: 'HostConfig.CpuShares',
   }),
   capabilityAdd: {
     ...ruled((names: readonly string[]) => names.map(capabilityNeed)),

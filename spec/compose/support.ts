@@ -80,7 +80,7 @@ const service: Attributes<ComposeService> = {
   cpu_quota: translated('a CPU limit'),
   cpu_rt_period: ignored('real-time scheduling is not supported'),
   cpu_rt_runtime: ignored('real-time scheduling is not supported'),
-  cpu_shares: ignored('reserve CPUs in deploy.resources.reservations.cpus'),
+  cpu_shares: yes,
   cpus: translated('deploy.resources.limits.cpus'),
   cpuset: ignored(cpuPinning),
   credential_spec: refused('nodes run Linux'),

@@ -127,6 +127,12 @@ export function containerOptionTests(
     t.true(Number(devices) > plain, `${devices} devices, ${plain} without`);
   });
 
+  test('--cpu-shares sets the weight of the cgroup', async (t) => {
+    const script = 'cat /sys/fs/cgroup/cpu.weight /sys/fs/cgroup/cpu/cpu.shares 2>/dev/null; true';
+    const isV2 = (await run('cat /sys/fs/cgroup/cgroup.controllers 2>/dev/null')).length > 0;
+    t.deepEqual(await run(script, { cpuShares: 512 }), [isV2 ? '50' : '512']);
+  });
+
   test('the memory plus swap limit is twice the memory limit, or --memory-swap', async (t) => {
     const limits = Resources.create({ memoryBytes: 32 << 20 });
     const script =

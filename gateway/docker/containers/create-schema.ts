@@ -52,13 +52,14 @@ const hostConfig = struct(
     MemorySwap: integer(-1),
     MemorySwappiness: integer(-1),
     NanoCpus: integer(),
+    CpuShares: integer(),
     PidsLimit: integer(-1),
     ShmSize: integer(),
     // The client writes this file.
     ContainerIDFile: text,
   },
   `VolumeDriver VolumesFrom Annotations Links Cgroup CgroupParent CgroupnsMode PidMode UTSMode
-  UsernsMode StorageOpt Runtime MaskedPaths ReadonlyPaths Capabilities CpuShares CpuPeriod CpuQuota
+  UsernsMode StorageOpt Runtime MaskedPaths ReadonlyPaths Capabilities CpuPeriod CpuQuota
   CpuRealtimePeriod CpuRealtimeRuntime CpusetCpus CpusetMems CpuCount CpuPercent BlkioWeight
   BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps
   IOMaximumIOps IOMaximumBandwidth DeviceCgroupRules DeviceRequests KernelMemory KernelMemoryTCP

@@ -189,3 +189,7 @@ test('users cannot set labels that agents read', (t) => {
   t.is(labels['tessera.resource.gpu'], undefined);
   t.is(labels['tessera.start.attempt'], undefined);
 });
+
+test('the plan has the CPU shares of its container', (t) => {
+  t.is(planOf({ cpuShares: 512 }).cpuShares, 512);
+});

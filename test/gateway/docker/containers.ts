@@ -331,12 +331,14 @@ for (const cli of cliVersions)
     t.is(await out('run --rm --name once -i web:1 cat', 'ping'), 'ping');
     const failed = await attempt('run --rm -e SIM_START_ERROR=broken web:1');
     t.regex(`${failed.code} ${failed.stderr}`, /^125 .*broken/s);
-    t.regex((await attempt('run --cpu-shares 2 web:1')).stderr, /HostConfig.CpuShares/);
+    t.regex((await attempt('run --cpuset-cpus 0 web:1')).stderr, /HostConfig.CpusetCpus/);
+    t.regex((await attempt('run -c 300000 web:1')).stderr, /HostConfig.CpuShares: is 300000/);
     t.is(await out('ps -aq --filter is-task=false'), '');
 
     await lab.tsctl(['network', 'create', `net${cli}`]);
-    const id = await out(`run -d --name db -p 8080:80 --network net${cli} -v db:/db web:1`);
+    const id = await out(`run -d --name db -c 512 -p 8080:80 --network net${cli} -v db:/db web:1`);
     t.is(await out('inspect -f {{.Id}} db'), id);
+    t.is(await out('inspect -f {{.HostConfig.CpuShares}} db'), '512');
     t.regex(await out('inspect db'), /"IPPrefixLen": [1-9]/);
     t.is(await out('port db 80'), '0.0.0.0:8080');
     print('db', 'oops', LogStream.STDERR);

@@ -79,6 +79,7 @@ const cases: Readonly<Record<string, Case>> = {
   'limit-pids': { bad: '5000000', compose: 'pids_limit' },
   'reserve-pids': { bad: '5000000' },
   'oom-score-adj': { bad: '1001', compose: 'oom_score_adj' },
+  'cpu-shares': { bad: '262145', compose: 'cpu_shares' },
   'stop-grace-period': {
     bad: long,
     compose: 'stop_grace_period',

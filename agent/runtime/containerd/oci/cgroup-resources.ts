@@ -9,8 +9,11 @@ export const defaultPidsMax = 4_096;
 const cpuPeriodMicros = 100_000;
 /** The kernel rejects a quota below a millisecond. */
 const cpuQuotaMicrosMin = 1_000;
-/** The kernel's default and maximum of `cpu.shares` (cgroup v1) and `cpu.weight` (v2). */
-const cpuWeights = { 1: { normal: 1_024, max: 262_144 }, 2: { normal: 100, max: 10_000 } } as const;
+/** The kernel's default and range of `cpu.shares` (cgroup v1) and `cpu.weight` (v2). */
+const cpuWeights = {
+  1: { normal: 1_024, min: 2, max: 262_144 },
+  2: { normal: 100, min: 1, max: 10_000 },
+} as const;
 
 export interface CgroupHost {
   readonly cgroupVersion: 1 | 2;
@@ -42,7 +45,7 @@ const devices: readonly OciDeviceRule[] = [
  * if the kernel does not support it.
  */
 export function cgroupResources(
-  plan: Pick<ContainerPlan, 'limits' | 'reservations' | 'memorySwapBytes' | 'isPrivileged'>,
+  plan: Pick<ContainerPlan, 'limits' | 'reservations' | 'cpuShares' | 'memorySwapBytes' | 'isPrivileged'>,
   allowed: readonly HostDevice[],
   { cgroupVersion, hasSwapLimit }: CgroupHost,
 ): OciResources {
@@ -58,10 +61,10 @@ export function cgroupResources(
     ...(memoryReserved > 0 ? { reservation: memoryReserved } : {}),
   };
   const quota = Math.max(cpuQuotaMicrosMin, Math.round((cpuLimit / 1e9) * cpuPeriodMicros));
-  const weight = cpuWeight(cpuReserved, cgroupVersion);
+  const weight = cpuWeight(plan.cpuShares ?? 0, cpuReserved, cgroupVersion);
   const cpu = {
     ...(cpuLimit > 0 ? { quota, period: cpuPeriodMicros } : {}),
-    ...(cpuReserved > 0 && cgroupVersion === 1 ? { shares: weight } : {}),
+    ...(weight > 0 && cgroupVersion === 1 ? { shares: weight } : {}),
   };
   return {
     devices: deviceRules(plan.isPrivileged, allowed),
@@ -69,14 +72,19 @@ export function cgroupResources(
     ...(Object.keys(cpu).length > 0 ? { cpu } : {}),
     pids: { limit: pids > 0 ? pids : defaultPidsMax },
     // Not as shares: runc and crun convert 1,024 shares to a weight of 39 or 100, depending on their version.
-    ...(cpuReserved > 0 && cgroupVersion === 2 ? { unified: { 'cpu.weight': `${weight}` } } : {}),
+    ...(weight > 0 && cgroupVersion === 2 ? { unified: { 'cpu.weight': `${weight}` } } : {}),
   };
 }
 
-/** The default weight for each reserved CPU, and never less than a container without a reservation has. */
-function cpuWeight(cpuNano: number, cgroupVersion: 1 | 2): number {
-  const { normal, max } = cpuWeights[cgroupVersion];
-  return Math.min(max, Math.max(normal, Math.round((cpuNano / 1e9) * normal)));
+/**
+ * 0 if neither is set. Shares keep their proportions under cgroup v2. Without them it is the default weight for each
+ * reserved CPU, and never less than a container without a reservation has.
+ */
+function cpuWeight(shares: number, cpuNano: number, cgroupVersion: 1 | 2): number {
+  if (shares === 0 && cpuNano === 0) return 0;
+  const { normal, min, max } = cpuWeights[cgroupVersion];
+  const factor = shares > 0 ? shares / cpuWeights[1].normal : Math.max(1, cpuNano / 1e9);
+  return Math.min(max, Math.max(min, Math.round(factor * normal)));
 }
 
 /** Memory plus swap, -1 = unlimited; by default twice the memory limit, as in Docker. */

@@ -47,6 +47,20 @@ test('with cgroup v2 a CPU reservation sets the weight itself, never below the d
   t.is(resourcesOf({}, true, 2).unified, undefined);
 });
 
+test('CPU shares replace the weight of a reservation, in the same proportion under v1 and v2', (t) => {
+  const reservations = Resources.create({ cpuNano: 4e9 });
+  for (const [cpuShares, shares, weight] of [
+    [1, 2, '1'],
+    [512, 512, '50'],
+    [1_024, 1_024, '100'],
+    [262_144, 262_144, '10000'],
+  ] as const)
+    for (const plan of [{ cpuShares }, { cpuShares, reservations }]) {
+      t.like(resourcesOf(plan), { cpu: { shares }, unified: undefined });
+      t.like(resourcesOf(plan, true, 2), { cpu: undefined, unified: { 'cpu.weight': weight } });
+    }
+});
+
 test('a memory limit works without swap accounting', (t) => {
   t.deepEqual(resourcesOf({ limits }, false).memory, { limit: 1 << 20 });
   t.deepEqual(resourcesOf({ limits, memorySwapBytes: -1 }, false).memory, { limit: 1 << 20 });

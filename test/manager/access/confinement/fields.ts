@@ -118,6 +118,7 @@ const needingHost: readonly (readonly [string, string, Shape])[] = [
   ['unlimited open files', 'ulimits[0].hard', ulimit('nofile', -1)],
   ['a day to stop', 'stop_grace_period_ms', container({ stopGracePeriodMs: 86_400_000 })],
   ['a million processes', 'limits.pids', resources({ limits: Resources.create({ pids: 1e6 }) })],
+  ['many CPU shares', 'cpu_shares', container({ cpuShares: 1_025 })],
   ['a priority', 'placement.priority', placed({ priority: 1 })],
   ['a toleration', 'tolerations[0].key', tolerating('dedicated')],
   ['a toleration of all taints', 'tolerations[0].key', tolerating('')],
@@ -168,7 +169,7 @@ test('the values just within the limits need no permission', async (t) => {
   const world = await TwoStacks.make();
   await world.deployed(world.ann, aStackService('a_web'));
   for (const shape of [
-    container({ capabilityDrop: ['ALL'], capabilityAdd: defaultCapabilities, oomScoreAdj: 500 }),
+    container({ capabilityDrop: ['ALL'], capabilityAdd: defaultCapabilities, oomScoreAdj: 500, cpuShares: 1_024 }),
     container({ sysctls: { 'net.core.somaxconn': '1024' }, user: 'root' }),
     security({ noNewPrivileges: true }),
     ulimit('memlock', -1),

@@ -216,7 +216,7 @@ const decided = {
   ContainerSpec: `command args env labels mounts devices dockerSocket secrets configs postStart preStop | name
     image workingDirectory user groups isReadOnly capabilityAdd capabilityDrop stopSignal
     stopGracePeriodMs tty sysctls registryAuth hasInit ulimits oomScoreAdj security isPrivileged health
-    readiness isAttached isSidecar expandsVariables startup resources terminationMessagePath`,
+    readiness isAttached isSidecar expandsVariables startup resources terminationMessagePath cpuShares`,
   Mount: `kind source isReadOnly isExisting storage | target tmpfsSizeBytes tmpfsMode isCopyDisabled content
     file isShared subpath isInMemory isOpenToAll`,
   NetworkSpec: `name labels subnets isIpv6 namespace | driver isInternal isAttachable isEncrypted isIsolated
