@@ -7,7 +7,7 @@ import { health, readiness, startup } from './checks.ts';
 import { capabilityNeed, mountAccess, sysctlNeed, ulimitNeed } from './container-access.ts';
 import { hiddenText, hiddenVariables, hiddenWords } from './hidden.ts';
 import { resources } from './resources.ts';
-import { checked, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
+import { checked, coded, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
 import type { Pairs } from './table.ts';
 import { duration, integer, onOff, orDefault, text } from './values.ts';
 import type { Value } from './values.ts';
@@ -83,14 +83,16 @@ const security = table(proto.SecurityOptions, {
 export const container = table(proto.ContainerSpec, {
   ...each(open, 'isAttached isSidecar'),
   name: { ...open, kubernetes: 'container.name' },
-  image: {
-    ...ruled((name: string) => ({ kind: 'image', name })),
-    flag: 'image',
-    compose: 'image',
-    kubernetes: 'container.image',
-    docker: 'ContainerSpec.Image',
-    dockerRun: 'Image',
-  },
+  image: coded(
+    'image',
+    ruled((name: string) => ({ kind: 'image', name })),
+    {
+      compose: 'image',
+      kubernetes: 'container.image',
+      docker: 'ContainerSpec.Image',
+      dockerRun: 'Image',
+    },
+  ),
   command: setting('entrypoint', commandLine, hiddenWords, {
     help: "override the image's default entrypoint",
     compose: 'entrypoint',
@@ -98,30 +100,24 @@ export const container = table(proto.ContainerSpec, {
     docker: 'ContainerSpec.Command',
     dockerRun: 'Entrypoint',
   }),
-  args: {
-    ...hiddenWords,
-    flag: 'args',
+  args: coded('args', hiddenWords, {
     compose: 'command',
     kubernetes: 'container.args',
     docker: 'ContainerSpec.Args',
     dockerRun: 'Cmd',
-  },
-  env: {
-    ...hiddenVariables,
-    flag: 'env',
+  }),
+  env: coded('env', hiddenVariables, {
     compose: 'environment',
     kubernetes: 'container.env',
     docker: 'ContainerSpec.Env',
     dockerRun: 'Env',
-  },
+  }),
   // The agent drops the labels that it or containerd would interpret.
-  labels: {
-    ...open,
-    flag: 'container-label',
+  labels: coded('container-label', open, {
     compose: ['labels', 'annotations'],
     docker: 'ContainerSpec.Labels',
     dockerRun: 'Labels',
-  },
+  }),
   expandsVariables: setting('expand-env', onOff, open, {
     help: 'replace $(NAME) in variables, entrypoint and arguments with the value of that variable, also of a secret',
     label: 'Expand env',
@@ -144,14 +140,12 @@ export const container = table(proto.ContainerSpec, {
     docker: 'ContainerSpec.User',
     dockerRun: 'User',
   }),
-  groups: {
-    ...open,
-    flag: 'group',
+  groups: coded('group', open, {
     compose: 'group_add',
     kubernetes: 'pod.securityContext.supplementalGroups',
     docker: 'ContainerSpec.Groups',
     dockerRun: 'HostConfig.GroupAdd',
-  },
+  }),
   tty: setting('tty', onOff, open, {
     short: 't',
     help: 'allocate a pseudo-TTY',
@@ -214,30 +208,32 @@ export const container = table(proto.ContainerSpec, {
     compose: 'cpu_shares',
     dockerRun: 'HostConfig.CpuShares',
   }),
-  capabilityAdd: {
-    ...ruled((names: readonly string[]) => names.map(capabilityNeed)),
-    flag: 'cap-add',
-    compose: 'cap_add',
-    kubernetes: 'container.securityContext.capabilities.add',
-    docker: 'ContainerSpec.CapabilityAdd',
-    dockerRun: 'HostConfig.CapAdd',
-  },
-  capabilityDrop: {
-    ...open,
-    flag: 'cap-drop',
+  capabilityAdd: coded(
+    'cap-add',
+    ruled((names: readonly string[]) => names.map(capabilityNeed)),
+    {
+      compose: 'cap_add',
+      kubernetes: 'container.securityContext.capabilities.add',
+      docker: 'ContainerSpec.CapabilityAdd',
+      dockerRun: 'HostConfig.CapAdd',
+    },
+  ),
+  capabilityDrop: coded('cap-drop', open, {
     compose: 'cap_drop',
     kubernetes: 'container.securityContext.capabilities.drop',
     docker: 'ContainerSpec.CapabilityDrop',
     dockerRun: 'HostConfig.CapDrop',
-  },
-  sysctls: {
-    ...ruled((sysctls: Pairs) => Object.keys(sysctls).map(sysctlNeed)),
-    flag: 'sysctl',
-    compose: 'sysctls',
-    kubernetes: 'pod.securityContext.sysctls',
-    docker: 'ContainerSpec.Sysctls',
-    dockerRun: 'HostConfig.Sysctls',
-  },
+  }),
+  sysctls: coded(
+    'sysctl',
+    ruled((sysctls: Pairs) => Object.keys(sysctls).map(sysctlNeed)),
+    {
+      compose: 'sysctls',
+      kubernetes: 'pod.securityContext.sysctls',
+      docker: 'ContainerSpec.Sysctls',
+      dockerRun: 'HostConfig.Sysctls',
+    },
+  ),
   ulimits: {
     ...table(proto.Ulimit, { name: checked, soft: open, hard: ruled(ulimitNeed) }),
     flag: 'ulimit',
@@ -245,14 +241,12 @@ export const container = table(proto.ContainerSpec, {
     docker: 'ContainerSpec.Ulimits',
     dockerRun: 'HostConfig.Ulimits',
   },
-  security: {
-    ...security,
-    flag: 'security-opt',
+  security: coded('security-opt', security, {
     compose: 'security_opt',
     kubernetes: ['container.securityContext', 'pod.securityContext'],
     docker: 'ContainerSpec.Privileges',
     dockerRun: 'HostConfig.SecurityOpt',
-  },
+  }),
   devices: {
     ...table(proto.DeviceMapping, {
       ...each(open, 'target access'),
@@ -267,14 +261,12 @@ export const container = table(proto.ContainerSpec, {
     set: (socket) => ({ kind: 'socket', socket }),
     flag: 'docker-socket',
   },
-  mounts: {
-    ...mount,
-    flag: 'mount',
+  mounts: coded('mount', mount, {
     compose: ['volumes', 'tmpfs'],
     kubernetes: 'container.volumeMounts',
     docker: 'ContainerSpec.Mounts',
     dockerRun: ['HostConfig.Mounts', 'HostConfig.Binds', 'HostConfig.Tmpfs'],
-  },
+  }),
   secrets: {
     ...fileReference,
     set: (files) => files.map((file) => ({ kind: 'secret', file })),

@@ -2,7 +2,7 @@
 import * as proto from '#proto';
 import { userPriorityMax } from '../limits.ts';
 import { unreachableTaintKey } from '../placement/reserved-taints.ts';
-import { checked, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
+import { checked, coded, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
 import { choice, integer, taskCount } from './values.ts';
 
 export const expressions = table(proto.Expression, each(checked, 'key operator values'));
@@ -38,18 +38,14 @@ const notAboveZero = ruled((priority: number) => priority > 0 && onStacks('a --p
 const preemption = choice<proto.PreemptionPolicy>('policy', proto.PreemptionPolicyNames);
 
 export const placement = table(proto.Placement, {
-  constraints: {
-    ...checked,
-    flag: 'constraint',
+  constraints: coded('constraint', checked, {
     compose: 'deploy.placement.constraints',
     docker: 'Placement.Constraints',
-  },
-  preferences: {
-    ...open,
-    flag: 'placement-pref',
+  }),
+  preferences: coded('placement-pref', open, {
     compose: 'deploy.placement.preferences',
     docker: 'Placement.Preferences',
-  },
+  }),
   replicasMaxPerNode: setting('replicas-max-per-node', taskCount, open, {
     help: 'maximum number of tasks per node; 0 = unlimited (default 0)',
     label: 'Max per node',

@@ -2,7 +2,7 @@
 import { ResourceRequirements, Resources } from '#proto';
 import { limits } from '../limits.ts';
 import { parseBytes } from '../scalars/bytes.ts';
-import { checked, onStacks, open, setting, table } from './table.ts';
+import { checked, coded, onStacks, open, setting, table } from './table.ts';
 import type { Access } from './table.ts';
 import { cpus, integer, memory } from './values.ts';
 import type { Value } from './values.ts';
@@ -68,12 +68,10 @@ export const resources = table(ResourceRequirements, {
       help: 'number of processes to reserve',
       label: 'Reserved pids',
     }),
-    generic: {
-      ...checked,
-      flag: 'generic-resource',
+    generic: coded('generic-resource', checked, {
       compose: 'deploy.resources.reservations.generic_resources',
       docker: 'Resources.Reservations.GenericResources',
-    },
+    }),
   }),
   memorySwapBytes: setting('memory-swap', swap, open, {
     help: 'limit for memory plus swap, used with --limit-memory; -1 = unlimited (default: twice the memory limit)',

@@ -139,6 +139,13 @@ export const setting = <V, T>(
   details: Details,
 ): ScalarRow<V, T> => ({ flag, value, ...access, ...details });
 
+/** The row of a field whose flag has code of its own, such as a list. `row`: its access, or the table of its message. */
+export const coded = <const R>(flag: Name, row: R, details: Details): R & Details => ({
+  flag,
+  ...row,
+  ...details,
+});
+
 export type Message = Readonly<Record<string, unknown>>;
 export type Pairs = Readonly<Record<string, string>>;
 

@@ -4,7 +4,7 @@ import { limits } from '../limits.ts';
 import { container } from './container.ts';
 import { placement } from './placement.ts';
 import { resources } from './resources.ts';
-import { checked, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
+import { checked, coded, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
 import type { Found } from './table.ts';
 import { choice, duration, integer, onOff, text } from './values.ts';
 import type { Value } from './values.ts';
@@ -97,14 +97,12 @@ export const task = table(proto.TaskSpec, {
     help: "domain that follows the hostname in 'hostname -f'",
     kubernetes: 'pod.subdomain',
   }),
-  hosts: {
-    ...open,
-    flag: 'host',
+  hosts: coded('host', open, {
     compose: 'extra_hosts',
     kubernetes: 'pod.hostAliases',
     docker: 'ContainerSpec.Hosts',
     dockerRun: 'HostConfig.ExtraHosts',
-  },
+  }),
   networks: {
     ...table(proto.NetworkAttachmentConfig, {
       network: ruled(networkAccess),

@@ -1,14 +1,6 @@
 /** Functions that return a service spec with one part changed. Missing parts are created with defaults. */
-import {
-  ContainerSpec,
-  EndpointSpec,
-  HealthCheck,
-  JobConfig,
-  JobSchedule,
-  Placement,
-  ReplicatedMode,
-} from '#proto';
-import { ResourceRequirements, Resources, TaskSpec, UpdateConfig, mainContainer } from '#proto';
+import { ContainerSpec, DnsConfig, EndpointSpec, HealthCheck, JobConfig } from '#proto';
+import { JobSchedule, ReplicatedMode, TaskSpec, UpdateConfig, mainContainer } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { ClusterError, UsageError } from '#lib';
 import { autoscaledNote } from './syntax/autoscale.ts';
@@ -36,18 +28,6 @@ export function containerOf(spec: ServiceSpec): ContainerSpec {
   return mainContainer(spec.name, spec.task) ?? ContainerSpec.create();
 }
 
-export function editResources(
-  spec: ServiceSpec,
-  side: 'limits' | 'reservations',
-  edit: Edit<Resources>,
-): ServiceSpec {
-  return editTask(spec, (task) => {
-    const resources = task.resources ?? ResourceRequirements.create();
-    const changed = edit(resources[side] ?? Resources.create());
-    return { ...task, resources: { ...resources, [side]: changed } };
-  });
-}
-
 /** Removes the whole check if none of its fields is set. */
 export function editCheck(
   spec: ServiceSpec,
@@ -65,11 +45,13 @@ export function editCheck(
   });
 }
 
-export function editPlacement(spec: ServiceSpec, edit: Edit<Placement>): ServiceSpec {
-  return editTask(spec, (task) => ({
-    ...task,
-    placement: edit(task.placement ?? Placement.create()),
-  }));
+/** Removes the configuration if it is empty. */
+export function editDns(spec: ServiceSpec, edit: Edit<DnsConfig>): ServiceSpec {
+  return editTask(spec, (task) => {
+    const dns = edit(task.dns ?? DnsConfig.create());
+    const isEmpty = dns.nameservers.length + dns.search.length + dns.options.length === 0;
+    return { ...task, dns: isEmpty ? undefined : dns };
+  });
 }
 
 /** The defaults if a service has no update settings. */

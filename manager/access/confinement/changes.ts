@@ -283,7 +283,13 @@ function checkFiles(scope: Scope, kind: FileKind, changes: readonly Change<FileK
     // A new revision is a new object.
     const old =
       before ?? changes.find((one) => one.before?.spec?.name === after?.spec?.name)?.before;
-    checkObject(scope, kind, objects[kind], old?.spec, after?.spec);
+    checkObject(
+      scope,
+      kind,
+      kind === 'secret' ? objects.secret : objects.config,
+      old?.spec,
+      after?.spec,
+    );
     if (after?.spec === undefined || after.isReplaced || before?.isReplaced === false) continue;
     const { name, labels } = after.spec;
     const [stack, action] = [stackOf(after.spec), `changing ${kind} ${name}`];

@@ -1,5 +1,7 @@
-import { ClusterError } from '#lib';
+import { ClusterError, assert } from '#lib';
 import type { ServiceSpec } from '#proto';
+import { byFlag } from '../../catalogue/settings.ts';
+import { edited, valueIn } from './field.ts';
 import type { NameOf } from './setting.ts';
 
 /** The environment of the caller. */
@@ -37,32 +39,60 @@ export function merged<T>(
   return [...items.values()];
 }
 
-/** A list of strings that are their own keys. */
-export function textList(
+interface Items<T, Field> {
+  readonly parse: (flag: string, text: string, env: Env) => T;
+  /** Items with the same id replace each other. */
+  readonly id: (item: T) => string;
+  /** The item in the form that -rm accepts. Default: its id. */
+  readonly key?: (item: T) => string;
+  /** Which items a text of -rm removes. Default: those with that key. */
+  readonly named?: (flag: string, text: string) => (item: T) => boolean;
+  /** For a field that is not simply the list of its items. */
+  readonly read?: (field: Field | undefined) => readonly T[];
+  readonly write?: (items: readonly T[]) => Field | undefined;
+}
+
+/** The list in the field that has this flag in the catalogue. */
+export function itemList<T, Field = readonly T[]>(
   name: string,
-  read: (spec: ServiceSpec) => readonly string[],
-  write: (spec: ServiceSpec, list: readonly string[]) => ServiceSpec,
-  check: (flag: string, text: string) => string = (_, text) => text,
+  items: Items<T, Field>,
 ): ListSetting {
+  const { parse, id, key = id, named = (_, text) => (item) => key(item) === text } = items;
+  const { read = (field) => (field ?? []) as readonly T[], write = (list) => list as Field } =
+    items;
+  const entry = byFlag.get(name);
+  assert(entry !== undefined, `the catalogue has no field with the flag ${name}`);
+  const change = (spec: ServiceSpec, next: (list: readonly T[]) => readonly T[]): ServiceSpec =>
+    edited(spec, entry, (field) => write(next(read(field as Field))));
   return {
     name,
-    add: (spec, texts, flag) =>
-      write(
-        spec,
-        merged(
-          read(spec),
-          texts.map((text) => check(flag, text)),
-          (text) => text,
-        ),
-      ),
-    keys: read,
-    remove: (spec, texts) =>
-      write(
-        spec,
-        read(spec).filter((text) => !texts.includes(text)),
-      ),
+    add(spec, texts, flag, env) {
+      const added = texts.map((text) => parse(flag, text, env));
+      return change(spec, (list) => merged(list, added, id));
+    },
+    keys: (spec) => read(valueIn(spec, entry) as Field).map((item) => key(item)),
+    remove(spec, texts, flag) {
+      const tests = texts.map((text) => named(flag, text));
+      return change(spec, (list) => list.filter((item) => !tests.some((isGone) => isGone(item))));
+    },
   };
 }
+
+/** A list of strings that are their own keys. */
+export const textList = (name: string, parse = (_: string, text: string) => text): ListSetting =>
+  itemList(name, { parse, id: (text) => text });
+
+/** A map, whose entries are written as KEY=VALUE. */
+export const pairList = <V>(
+  name: string,
+  parse: (flag: string, text: string) => readonly [string, V],
+): ListSetting =>
+  itemList<readonly [string, V], Readonly<Record<string, V>>>(name, {
+    parse,
+    id: ([key]) => key,
+    read: (pairs) => Object.entries(pairs ?? {}),
+    write: Object.fromEntries,
+  });
 
 /** Maximum number of existing entries to list in an error. */
 const shownMax = 20;

@@ -1,20 +1,15 @@
-/**
- * The fields of a service that have many values. Each defines how a value is parsed, which values are equal, and where
- * they are stored in the spec.
- */
+/** The fields of a service that have many values. Each defines how a value is parsed, and which values are equal. */
 import type { ServiceSpec } from '#proto';
 import { UsageError } from '#lib';
 import { parseEnv, parseLabel, splitPair, parseFields } from '../../scalars/key-value.ts';
 import { parseMount } from '../syntax/mount.ts';
-import { containerOf, editContainer, editPlacement } from '../edit.ts';
 import type { Env, ListSetting } from './list-setting.ts';
-import { merged, removeKnown, textList } from './list-setting.ts';
+import { itemList, pairList, removeKnown, textList } from './list-setting.ts';
 import { networkLists } from './network-lists.ts';
 import { placementLists } from './placement-lists.ts';
 import { publishList } from './publish-list.ts';
-import { genericResourceList } from './resource-settings.ts';
-import { forSetting } from './setting.ts';
-import type { SettingGroup, NameOf } from './setting.ts';
+import { forSetting, headings } from './setting.ts';
+import type { Heading, NameOf } from './setting.ts';
 import { optionKey } from './settings.ts';
 import { runtimeLists } from './runtime-options.ts';
 import type { Flags } from './settings.ts';
@@ -50,53 +45,18 @@ const fileName = ({ name, source }: FileReference): string => name || source;
 const targetOf = (one: FileReference): string =>
   one.env === '' ? one.target || fileName(one) : `env=${one.env}`;
 
-function fileList(kind: 'secret' | 'config'): ListSetting {
-  const field = `${kind}s` as const;
-  return {
-    name: kind,
-    add: (spec, texts, flag) =>
-      editContainer(spec, (container) => ({
-        ...container,
-        [field]: merged(
-          container[field],
-          texts.map((text) => parseFileReference(flag, text)),
-          targetOf,
-        ),
-      })),
-    keys: (spec) => containerOf(spec)[field].map(fileName),
-    remove: (spec, texts) =>
-      editContainer(spec, (container) => ({
-        ...container,
-        [field]: container[field].filter(
-          (one) => !texts.includes(fileName(one)) && !texts.includes(one.source),
-        ),
-      })),
-  };
-}
+const fileList = (name: string): ListSetting =>
+  itemList(name, {
+    parse: parseFileReference,
+    id: targetOf,
+    key: fileName,
+    named: (_, text) => (one) => fileName(one) === text || one.source === text,
+  });
 
-const fileLists: readonly ListSetting[] = [fileList('secret'), fileList('config')];
-
-type Pairs = Readonly<Record<string, string>>;
-
-function pairList(
-  name: string,
-  read: (spec: ServiceSpec) => Pairs,
-  write: (spec: ServiceSpec, pairs: Pairs) => ServiceSpec,
-): ListSetting {
-  return {
-    name,
-    add: (spec, texts, flag) =>
-      write(spec, {
-        ...read(spec),
-        ...Object.fromEntries(texts.map((text) => parseLabel(flag, text))),
-      }),
-    keys: (spec) => Object.keys(read(spec)),
-    remove: (spec, texts) =>
-      write(
-        spec,
-        Object.fromEntries(Object.entries(read(spec)).filter(([key]) => !texts.includes(key))),
-      ),
-  };
+/** `gpu=2`: user-defined resources that tasks reserve. */
+function parseGeneric(flag: string, text: string): readonly [string, number] {
+  const [kind, count] = parseLabel(flag, text);
+  return [kind, parseInteger(`${flag} ${kind}`, count, 1, 1_000_000)];
 }
 
 function checkConstraint(flag: string, text: string): string {
@@ -104,122 +64,33 @@ function checkConstraint(flag: string, text: string): string {
   throw new UsageError(`${flag} '${text}': use node.labels.zone==a`);
 }
 
-const envName = (text: string): string => splitPair(text)[0];
-
-const envList: ListSetting = {
-  name: 'env',
-  add: (spec, texts, flag, env) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      env: merged(
-        container.env,
-        texts.map((text) => parseEnv(flag, text, env)),
-        envName,
-      ),
-    })),
-  keys: (spec) => containerOf(spec).env.map(envName),
-  remove: (spec, texts) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      env: container.env.filter((text) => !texts.includes(envName(text))),
-    })),
+const byHeading: Readonly<Partial<Record<Heading, readonly ListSetting[]>>> = {
+  General: [pairList('label', parseLabel)],
+  Container: [
+    itemList('env', { parse: parseEnv, id: (text) => splitPair(text)[0] }),
+    pairList('container-label', parseLabel),
+    ...['group', 'cap-add', 'cap-drop'].map((name) => textList(name)),
+    pairList('sysctl', parseLabel),
+    ...runtimeLists,
+  ],
+  Health: headerLists,
+  Storage: [
+    itemList('mount', { parse: parseMount, id: ({ target }) => target }),
+    ...['secret', 'config'].map(fileList),
+  ],
+  Network: [publishList, ...networkLists],
+  Resources: [pairList('generic-resource', parseGeneric)],
+  Placement: [
+    textList('constraint', checkConstraint),
+    textList('placement-pref'),
+    pairList('node-selector', parseLabel),
+    ...placementLists,
+    autoscaleScheduleList,
+  ],
 };
 
-const mountList: ListSetting = {
-  name: 'mount',
-  add: (spec, texts, flag) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      mounts: merged(
-        container.mounts,
-        texts.map((text) => parseMount(flag, text)),
-        (mount) => mount.target,
-      ),
-    })),
-  keys: (spec) => containerOf(spec).mounts.map(({ target }) => target),
-  remove: (spec, texts) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      mounts: container.mounts.filter((mount) => !texts.includes(mount.target)),
-    })),
-};
-
-const listGroups: readonly SettingGroup<ListSetting>[] = [
-  {
-    heading: 'General',
-    settings: [
-      pairList(
-        'label',
-        (spec) => spec.labels,
-        (spec, labels) => ({ ...spec, labels }),
-      ),
-    ],
-  },
-  {
-    heading: 'Container',
-    settings: [
-      envList,
-      pairList(
-        'container-label',
-        (spec) => containerOf(spec).labels,
-        (spec, labels) => editContainer(spec, (container) => ({ ...container, labels })),
-      ),
-      textList(
-        'group',
-        (spec) => containerOf(spec).groups,
-        (spec, groups) => editContainer(spec, (container) => ({ ...container, groups })),
-      ),
-      textList(
-        'cap-add',
-        (spec) => containerOf(spec).capabilityAdd,
-        (spec, capabilityAdd) =>
-          editContainer(spec, (container) => ({ ...container, capabilityAdd })),
-      ),
-      textList(
-        'cap-drop',
-        (spec) => containerOf(spec).capabilityDrop,
-        (spec, capabilityDrop) =>
-          editContainer(spec, (container) => ({ ...container, capabilityDrop })),
-      ),
-      pairList(
-        'sysctl',
-        (spec) => containerOf(spec).sysctls,
-        (spec, sysctls) => editContainer(spec, (container) => ({ ...container, sysctls })),
-      ),
-      ...runtimeLists,
-    ],
-  },
-  { heading: 'Health', settings: headerLists },
-  { heading: 'Storage', settings: [mountList, ...fileLists] },
-  { heading: 'Network', settings: [publishList, ...networkLists] },
-  { heading: 'Resources', settings: [genericResourceList] },
-  {
-    heading: 'Placement',
-    settings: [
-      textList(
-        'constraint',
-        (spec) => spec.task?.placement?.constraints ?? [],
-        (spec, constraints) => editPlacement(spec, (part) => ({ ...part, constraints })),
-        checkConstraint,
-      ),
-      textList(
-        'placement-pref',
-        (spec) => spec.task?.placement?.preferences ?? [],
-        (spec, preferences) => editPlacement(spec, (part) => ({ ...part, preferences })),
-      ),
-      pairList(
-        'node-selector',
-        (spec) => spec.task?.placement?.nodeSelector ?? {},
-        (spec, nodeSelector) => editPlacement(spec, (part) => ({ ...part, nodeSelector })),
-      ),
-      ...placementLists,
-      autoscaleScheduleList,
-    ],
-  },
-];
-
-export const lists = listGroups.flatMap(({ heading, settings }) =>
-  settings.map((list) => ({ ...list, heading })),
+export const lists = headings.flatMap((heading) =>
+  (byHeading[heading] ?? []).map((list) => ({ ...list, heading })),
 );
 
 /** Applies the lists of a new service. */

@@ -1,10 +1,10 @@
 /** Lists for networks and name resolution. */
-import { DnsConfig, NetworkAttachmentConfig } from '#proto';
+import { NetworkAttachmentConfig } from '#proto';
 import type { ServiceSpec } from '#proto';
 import { UsageError } from '#lib';
-import { editEndpoint, editTask } from '../edit.ts';
+import { editEndpoint } from '../edit.ts';
 import type { ListSetting } from './list-setting.ts';
-import { merged, textList } from './list-setting.ts';
+import { itemList, merged, textList } from './list-setting.ts';
 import { parseBoolean, parseFields } from '../../scalars/key-value.ts';
 import { routeUrl } from '../route-url.ts';
 import { mappedPortKey, mappedPortText, parseDnsName, parseMappedPort } from '../syntax/names.ts';
@@ -31,36 +31,6 @@ export function parseNetwork(flag: string, text: string): NetworkAttachmentConfi
   if (network === '') throw new UsageError(`${flag} '${text}': name is missing`);
   return NetworkAttachmentConfig.create({ network, aliases, addresses, isIsolated });
 }
-
-type DnsField = 'nameservers' | 'search' | 'options';
-
-function dnsList(name: string, field: DnsField): ListSetting {
-  return textList(
-    name,
-    (spec) => spec.task?.dns?.[field] ?? [],
-    (spec, list) =>
-      editTask(spec, (task) => {
-        const dns = { ...(task.dns ?? DnsConfig.create()), [field]: list };
-        const isEmpty = dns.nameservers.length + dns.search.length + dns.options.length === 0;
-        return { ...task, dns: isEmpty ? undefined : dns };
-      }),
-  );
-}
-
-const networkList: ListSetting = {
-  name: 'network',
-  add: (spec, texts, flag) =>
-    editTask(spec, (task) => {
-      const added = texts.map((text) => parseNetwork(flag, text));
-      return { ...task, networks: merged(task.networks, added, ({ network }) => network) };
-    }),
-  keys: (spec) => (spec.task?.networks ?? []).map(({ network }) => network),
-  remove: (spec, texts) =>
-    editTask(spec, (task) => ({
-      ...task,
-      networks: task.networks.filter(({ network }) => !texts.includes(network)),
-    })),
-};
 
 const routeList: ListSetting = {
   name: 'route',
@@ -102,21 +72,6 @@ const portMapList: ListSetting = {
   },
 };
 
-const dnsNameList: ListSetting = {
-  name: 'dns-name',
-  add: (spec, texts, flag) =>
-    editEndpoint(spec, (endpoint) => {
-      const added = texts.map((text) => parseDnsName(flag, text));
-      return { ...endpoint, dnsNames: merged(endpoint.dnsNames, added, ({ name }) => name) };
-    }),
-  keys: (spec) => (spec.endpoint?.dnsNames ?? []).map(({ name }) => name),
-  remove: (spec, texts) =>
-    editEndpoint(spec, (endpoint) => ({
-      ...endpoint,
-      dnsNames: endpoint.dnsNames.filter(({ name }) => !texts.includes(name)),
-    })),
-};
-
 function checkHost(flag: string, text: string): string {
   if (text.indexOf(':') > 0 && !text.endsWith(':')) return text;
   throw new UsageError(`${flag} '${text}': use NAME:ADDRESS`);
@@ -148,21 +103,9 @@ export function withNames(spec: ServiceSpec, names: ReadonlyMap<string, string>)
 
 export const networkLists: readonly ListSetting[] = [
   routeList,
-  networkList,
+  itemList('network', { parse: parseNetwork, id: ({ network }) => network }),
   portMapList,
-  dnsNameList,
-  textList(
-    'allow-from',
-    (spec) => spec.allowFrom,
-    (spec, allowFrom) => ({ ...spec, allowFrom }),
-  ),
-  dnsList('dns', 'nameservers'),
-  dnsList('dns-search', 'search'),
-  dnsList('dns-option', 'options'),
-  textList(
-    'host',
-    (spec) => spec.task?.hosts ?? [],
-    (spec, hosts) => editTask(spec, (task) => ({ ...task, hosts })),
-    checkHost,
-  ),
+  itemList('dns-name', { parse: parseDnsName, id: ({ name }) => name }),
+  ...['allow-from', 'dns', 'dns-search', 'dns-option'].map((name) => textList(name)),
+  textList('host', checkHost),
 ];

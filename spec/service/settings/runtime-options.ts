@@ -7,7 +7,7 @@ import { parseInteger } from '../../scalars/integer.ts';
 import { parseSecurityOption } from '../syntax/security-option.ts';
 import { containerOf, editContainer } from '../edit.ts';
 import type { ListSetting } from './list-setting.ts';
-import { merged } from './list-setting.ts';
+import { itemList } from './list-setting.ts';
 
 /** "nofile=1024:4096", "core=-1". */
 function parseUlimit(flag: string, text: string): Ulimit {
@@ -25,44 +25,6 @@ function parseDevice(flag: string, text: string): DeviceMapping {
     `${flag} '${text}': use /dev/PATH[:PATH-IN-CONTAINER][:rwm], e.g. /dev/fuse`,
   );
 }
-
-const ulimitList: ListSetting = {
-  name: 'ulimit',
-  add: (spec, texts, flag) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      ulimits: merged(
-        container.ulimits,
-        texts.map((text) => parseUlimit(flag, text)),
-        ({ name }) => name,
-      ),
-    })),
-  keys: (spec) => containerOf(spec).ulimits.map(({ name }) => name),
-  remove: (spec, names) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      ulimits: container.ulimits.filter(({ name }) => !names.includes(name)),
-    })),
-};
-
-const deviceList: ListSetting = {
-  name: 'device',
-  add: (spec, texts, flag) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      devices: merged(
-        container.devices,
-        texts.map((text) => parseDevice(flag, text)),
-        ({ source, target }) => target || source,
-      ),
-    })),
-  keys: (spec) => containerOf(spec).devices.map(({ source }) => source),
-  remove: (spec, paths) =>
-    editContainer(spec, (container) => ({
-      ...container,
-      devices: container.devices.filter(({ source }) => !paths.includes(source)),
-    })),
-};
 
 const standard = SecurityOptions.create();
 
@@ -103,4 +65,12 @@ const securityList: ListSetting = {
   },
 };
 
-export const runtimeLists: readonly ListSetting[] = [ulimitList, securityList, deviceList];
+export const runtimeLists: readonly ListSetting[] = [
+  itemList('ulimit', { parse: parseUlimit, id: ({ name }) => name }),
+  securityList,
+  itemList('device', {
+    parse: parseDevice,
+    id: ({ source, target }) => target || source,
+    key: ({ source }) => source,
+  }),
+];

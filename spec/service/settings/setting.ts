@@ -41,11 +41,6 @@ export function forSetting<T>(name: string, work: () => T): T {
   }
 }
 
-export interface SettingGroup<Member> {
-  readonly heading: Heading;
-  readonly settings: readonly Member[];
-}
-
 export type Heading = (typeof headings)[number];
 
 /** In the order in which front ends show them. */

@@ -2,42 +2,14 @@
 import type { ServiceSpec } from '#proto';
 import { byFlag } from '../../catalogue/settings.ts';
 import type { Entry } from '../../catalogue/settings.ts';
-import type { Message } from '../../catalogue/table.ts';
 import { parseBoolean } from '../../scalars/key-value.ts';
-import { editCheck, editContainer, editUpdate } from '../edit.ts';
 import { autoscaleSetting, noAutoscaleSetting } from './autoscale-settings.ts';
 import { countSettings } from './count-settings.ts';
 import { socketSetting } from './docker-socket.ts';
+import { edited } from './field.ts';
 import { testSettings } from './health-settings.ts';
 import { forSetting } from './setting.ts';
 import type { Heading, NameOf, Setting } from './setting.ts';
-
-type Change = <T>(message: T) => T;
-
-/** The messages that are not simply created when they are missing, by their path. */
-const editors: Readonly<Record<string, (spec: ServiceSpec, change: Change) => ServiceSpec>> = {
-  'spec.task.containers': editContainer,
-  'spec.task.containers.health': (spec, change) => editCheck(spec, 'health', change),
-  'spec.task.containers.readiness': (spec, change) => editCheck(spec, 'readiness', change),
-  'spec.task.containers.startup': (spec, change) => editCheck(spec, 'startup', change),
-  'spec.update': (spec, change) => editUpdate(spec, 'update', change),
-  'spec.rollback': (spec, change) => editUpdate(spec, 'rollback', change),
-};
-
-/** Replaces the value of a field. Undefined unsets it. */
-function edited(spec: ServiceSpec, entry: Entry, next: (old: unknown) => unknown): ServiceSpec {
-  const { name, parent } = entry;
-  const change = ((message: Message) => {
-    const { [name]: old, ...rest } = message;
-    const value = next(old);
-    return value === undefined ? rest : { ...message, [name]: value };
-  }) as Change;
-  if (parent === undefined) return change(spec);
-  return (
-    editors[parent.path]?.(spec, change) ??
-    edited(spec, parent, (old) => change(old ?? parent.row.codec?.create()))
-  );
-}
 
 const types: Readonly<Record<string, Setting['type']>> = { boolean: 'boolean', integer: 'number' };
 

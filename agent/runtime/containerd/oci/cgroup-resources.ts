@@ -45,7 +45,10 @@ const devices: readonly OciDeviceRule[] = [
  * if the kernel does not support it.
  */
 export function cgroupResources(
-  plan: Pick<ContainerPlan, 'limits' | 'reservations' | 'cpuShares' | 'memorySwapBytes' | 'isPrivileged'>,
+  plan: Pick<
+    ContainerPlan,
+    'limits' | 'reservations' | 'cpuShares' | 'memorySwapBytes' | 'isPrivileged'
+  >,
   allowed: readonly HostDevice[],
   { cgroupVersion, hasSwapLimit }: CgroupHost,
 ): OciResources {

@@ -169,7 +169,12 @@ test('the values just within the limits need no permission', async (t) => {
   const world = await TwoStacks.make();
   await world.deployed(world.ann, aStackService('a_web'));
   for (const shape of [
-    container({ capabilityDrop: ['ALL'], capabilityAdd: defaultCapabilities, oomScoreAdj: 500, cpuShares: 1_024 }),
+    container({
+      capabilityDrop: ['ALL'],
+      capabilityAdd: defaultCapabilities,
+      oomScoreAdj: 500,
+      cpuShares: 1_024,
+    }),
     container({ sysctls: { 'net.core.somaxconn': '1024' }, user: 'root' }),
     security({ noNewPrivileges: true }),
     ulimit('memlock', -1),
