@@ -1,19 +1,12 @@
-import { ControlService, Role } from '#proto';
-import { confine } from '../access/confinement/index.ts';
-import type { Store } from '../store/types.ts';
+import { guarded } from '../access/index.ts';
+import type { CallAccess } from '../access/index.ts';
 import { alertHandlers } from './alerts.ts';
-import { audited, auditHandlers } from './audit.ts';
-import { authorized } from './authorize.ts';
-import type { AdmittedCall } from './authorize.ts';
+import { auditHandlers } from './audit.ts';
 import { methods } from '../access/methods.ts';
 import type { MethodName } from '../access/methods.ts';
 import type { ResolveImages } from './images/resolve-images.ts';
 import { ownAccessHandlers } from './access/own-access.ts';
-import { roleIn } from '../access/roles/permissions.ts';
-import { Scope } from '../access/roles/scope.ts';
-import { scopedStream, scopedUnary } from '../access/roles/scoped-calls.ts';
 import type { AnyHandler } from '../access/roles/scoped-calls.ts';
-import { scopedStore } from '../access/roles/scoped-store.ts';
 import { providerHandlers } from './access/providers.ts';
 import { sessionHandlers } from './access/sessions.ts';
 import { tokenHandlers } from './access/tokens.ts';
@@ -131,30 +124,11 @@ export function controlHandlers(options: ControlOptions): ControlHandlers {
     { readonly group: Group; readonly shared: AnyHandler }
   >;
   const scopedWatches = { count: 0 };
-
-  /**
-   * Unless the caller is an admin, each call gets a handler whose store has only what it may see. `recording`: the store
-   * that adds the call's audit record to its change.
-   */
-  const handlerFor = (
-    { method, subject, context }: AdmittedCall,
-    recording?: Store,
-  ): AnyHandler => {
+  const handlerOf = (method: MethodName, access?: CallAccess): AnyHandler => {
     const { group, shared } = byName[method];
-    if (roleIn(subject.grants, '') === Role.ADMIN || methods[method].role === 'anyone')
-      return recording === undefined ? shared : made(group, { ...own, store: recording })[method];
-    const scope = new Scope(subject, methods[method]);
-    const confined = confine({ ...own, store: recording ?? own.store }, context.caller);
-    const store = scopedStore(confined.store, scope);
-    const given = { ...own, ...confined, store, scope, openWatches: scopedWatches };
-    const handler = made(group, given)[method];
-    return ControlService[method].responseStream
-      ? scopedStream(handler, scope)
-      : scopedUnary(handler, store, scope);
+    if (access === undefined) return shared;
+    const watches = access.scope && { openWatches: scopedWatches };
+    return made(group, { ...own, ...access, ...watches })[method];
   };
-  return authorized(
-    names,
-    (call) => audited(own.audit, call, (store) => handlerFor(call, store)),
-    own,
-  );
+  return guarded(names, handlerOf, own);
 }

@@ -5,7 +5,8 @@ import { stackLabel } from '#scheduler';
 import { eventTypes } from '#spec/events/describe';
 import { readEventPage } from '../monitoring/history/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
-import type { CallerScope, ControlHandlers, ControlOptions } from './options.ts';
+import type { ControlHandlers, ControlOptions } from './options.ts';
+import type { Scope } from '../access/roles/scope.ts';
 
 /** The attributes of a task's events that can quote its output, or name another service. */
 const messageNames: ReadonlySet<string> = new Set(['error', 'output']);
@@ -13,7 +14,7 @@ const messageNames: ReadonlySet<string> = new Set(['error', 'output']);
 /** The rules of a watch, for an object that may be gone. `tx` is not filtered. */
 function shownEvent(
   tx: ReadTransaction,
-  scope: CallerScope,
+  scope: Scope,
   event: RecordedEvent,
 ): RecordedEvent | undefined {
   if (event.type === 'node') return event;

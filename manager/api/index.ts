@@ -4,8 +4,6 @@
  * the join tokens.
  */
 export type { PackBackup } from './options.ts';
-export { auditedLogins, auditServiceHandlers } from './audit.ts';
+export { auditServiceHandlers } from './audit.ts';
 export { controlHandlers } from './control.ts';
-export { methods } from '../access/methods.ts';
-export type { MethodDefinition, MethodName } from '../access/methods.ts';
 export { execRelay, relayedOnly } from './services/exec-relay.ts';

@@ -1,23 +1,20 @@
 import type { Clock, Logger, Metrics, Random } from '#lib';
 import type {
-  Alert,
   BackupHeader,
   ControlService,
   GetClusterStatusResponse,
   Handlers,
   NodeRole,
-  Role,
   RootCa,
 } from '#proto';
 import type { ImageIndex } from '#scheduler';
 import type { Alerts } from '../monitoring/alerts/index.ts';
 import type { AuditLog } from '../access/audit/index.ts';
 import type { CertificateSigner } from '../trust/ca/signer.ts';
-import type { Confinement } from '../access/confinement/index.ts';
+import type { CallAccess } from '../access/index.ts';
 import type { History } from '../monitoring/history/index.ts';
 import type { BlobFinder, ReportedImages } from '../images/index.ts';
 import type { OpenZone } from '../ingress/dns/provider.ts';
-import type { ReadTransaction, Store } from '../store/types.ts';
 import type { AgentRequestRouter } from '../base/agent-requests/index.ts';
 import type { Calculations } from '../autoscaler/index.ts';
 
@@ -37,18 +34,9 @@ export type PackBackup = (
   secret?: Uint8Array,
 ) => AsyncIterable<Uint8Array>;
 
-/** What handlers use of a call's `Scope` (roles/scope.ts). */
-export interface CallerScope {
-  includes(stack: string): boolean;
-  roleIn(stack: string): Role;
-  shown(tx: ReadTransaction, table: 'alert', alert: Alert): Alert | undefined;
-  shownMessage(tx: ReadTransaction, role: Role, text: string): string;
-}
-
-export interface ControlOptions {
+export interface ControlOptions extends CallAccess {
   /** This manager's node. */
   readonly nodeId: string;
-  readonly store: Store;
   /** The store is a fork, and nodes must not be asked to change anything. */
   readonly isDryRun?: boolean;
   /** Without it, as in dry runs, nothing is recorded. */
@@ -59,10 +47,6 @@ export interface ControlOptions {
   readonly alerts?: Pick<Alerts, 'observed' | 'sender'> | undefined;
   /** Without it, no DNS zone can be created. */
   readonly openZone?: OpenZone | undefined;
-  /** Set, together with a store that checks its writes, for callers who are not admins. */
-  readonly confinement?: Confinement;
-  /** Set for callers who are not admins: what they may see of data that is not in the store. */
-  readonly scope?: CallerScope;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

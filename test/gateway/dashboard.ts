@@ -9,7 +9,7 @@ import type { ExecutionContext } from 'ava';
 import { WebSocket } from 'ws';
 import { seededRandom, silentLogger, silentMetrics } from '#lib';
 import { systemClock } from '#lib/clock-io';
-import { auditedLogins } from '#manager/api/audit';
+import { auditedLogins } from '#manager/access/audit/index';
 import { AuditLog } from '#manager/access/audit/index';
 import { Authenticator } from '#manager/access/auth/authenticator';
 import { authenticationHandlers } from '#manager/access/auth/handlers';

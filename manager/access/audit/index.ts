@@ -3,5 +3,5 @@
  * authors of revisions. Nothing is recorded until all managers support it.
  */
 export { AuditLog } from './audit-log.ts';
-export type { AuditedCall } from './describe-call.ts';
+export { audited, auditedCall, auditedLogins } from './audited-calls.ts';
 export { isAuditOn, isOfUser, recordsSince } from './records.ts';

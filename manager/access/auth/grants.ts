@@ -4,6 +4,14 @@ import { matchesStack } from '#spec/stack-label';
 
 export const adminGrant: Grant = Grant.create({ role: Role.ADMIN, hasHostAccess: true });
 
+/** The highest role in a stack; '' stands for objects outside stacks. */
+export function roleIn(grants: readonly Grant[], stack: string): Role {
+  let highest: Role = Role.NONE;
+  for (const { role, stackPattern } of grants)
+    if (role > highest && matchesStack(stackPattern, stack)) highest = role;
+  return highest;
+}
+
 /** Whether `held` allows everything that `wanted` does. A `*` in the wanted pattern is matched only by a `*`. */
 export function covers(held: Grant, wanted: Grant): boolean {
   return (

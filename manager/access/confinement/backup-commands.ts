@@ -4,12 +4,12 @@ import type { Task, Volume } from '#proto';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { requireExec } from './changes.ts';
 import type { Change } from './changes.ts';
-import { Scope } from './scope.ts';
+import { Rights } from './rights.ts';
 
 /** Records the caller's grants with each command that it has set. They outlast its credential, which may be that of one job. */
 export function recordCommandAuthors(
   tx: WriteTransaction,
-  { subject }: Scope,
+  { subject }: Rights,
   changes: readonly Change[],
 ): void {
   for (const change of changes.filter(({ table }) => table === 'volume')) {
@@ -26,7 +26,7 @@ export function requireCommandAuthor(tx: ReadTransaction, volume: Volume, task: 
   if (grants.length === 0) return;
   const author = { kind: 'user', name: '', grants } as const;
   try {
-    requireExec(new Scope(tx.unscoped ?? tx, author, () => undefined), task);
+    requireExec(new Rights(tx.unscoped ?? tx, author, () => undefined), task);
   } catch (cause) {
     if (!hasCode(cause, 'PERMISSION_DENIED')) throw cause;
     throw new ClusterError(

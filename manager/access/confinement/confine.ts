@@ -25,7 +25,7 @@ import type { Change } from './changes.ts';
 import { onNode } from '#spec/catalogue/table';
 import { containersOf, imageOf, stackOfImage } from './images.ts';
 import { passwordNeed, storeNeed } from './references.ts';
-import { Scope, hostRefusal, stackOf } from './scope.ts';
+import { Rights, hostRefusal, stackOf } from './rights.ts';
 
 /** The checks for what a call does without writing to the store. Each throws PERMISSION_DENIED. */
 export interface Confinement {
@@ -91,48 +91,48 @@ function recorded<R>(
 }
 
 /** A transaction that the check refuses is undone like any other that throws. */
-function confinedStore(store: Store, scopeOf: (tx: ReadTransaction) => Scope): Store {
+function confinedStore(store: Store, rightsOf: (tx: ReadTransaction) => Rights): Store {
   const checked = <R>(tx: WriteTransaction, write: (tx: WriteTransaction) => R): R => {
     // Before the write, which may be the one that revokes the caller's credential.
-    const scope = scopeOf(tx);
+    const rights = rightsOf(tx);
     const { value, changes } = recorded(tx, write);
-    checkChanges(scope, changes);
-    recordCommandAuthors(tx, scope, changes);
+    checkChanges(rights, changes);
+    recordCommandAuthors(tx, rights, changes);
     return value;
   };
   return withMethods(store, {
     update: (write) => store.update((tx) => checked(tx, write)),
     batch: (items, write) =>
       store.batch(items, (tx, item) => checked(tx, (inner) => write(inner, item))),
-    fork: () => confinedStore(store.fork(), scopeOf),
+    fork: () => confinedStore(store.fork(), rightsOf),
   });
 }
 
-function requireVolumeData(scope: Scope, { spec }: Volume, secret: string | undefined): void {
+function requireVolumeData(rights: Rights, { spec }: Volume, secret: string | undefined): void {
   const [stack, object] = [stackOf(spec), `volume ${spec?.name}`];
-  scope.requireRole(Role.DEPLOYER, stack, `the data of ${object}`);
-  const need = secret === undefined ? undefined : storeNeed(scope, stack, secret);
-  if (need !== undefined) scope.require(stack, object, [{ ...need, field: 'url' }]);
+  rights.requireRole(Role.DEPLOYER, stack, `the data of ${object}`);
+  const need = secret === undefined ? undefined : storeNeed(rights, stack, secret);
+  if (need !== undefined) rights.require(stack, object, [{ ...need, field: 'url' }]);
 }
 
 /** Images belong to the whole cluster, so the host permission on any stack is enough. */
-const hasAnyHost = ({ subject }: Scope): boolean =>
+const hasAnyHost = ({ subject }: Rights): boolean =>
   subject.grants.some(({ role, hasHostAccess }) => hasHostAccess && role >= Role.DEPLOYER);
 
-function requirePush(scope: Scope, name: string): void {
-  if (hasAnyHost(scope)) return;
+function requirePush(rights: Rights, name: string): void {
+  if (hasAnyHost(rights)) return;
   const image = imageOf(name);
-  const stack = stackOfImage(scope, image);
-  if (stack === undefined || !scope.deploys(stack) || image.digest !== '')
+  const stack = stackOfImage(rights, image);
+  if (stack === undefined || !rights.deploys(stack) || image.digest !== '')
     throw hostRefusal(
       `storing an image as ${name || 'named in its archive'}, which other stacks may run,`,
       'name',
       `name it ${stackRegistry}/STACK/NAME before you save it, or with 'tsctl image load --name'`,
     );
-  for (const { spec } of scope.services)
+  for (const { spec } of rights.services)
     if (containersOf(spec).some((one) => imageOf(one.image).repository === image.repository))
-      if (scope.deploys(stackOf(spec))) requireUnlocked(scope, spec, 'replacing its image');
-  requireSafeRollback(scope, stack);
+      if (rights.deploys(stackOf(spec))) requireUnlocked(rights, spec, 'replacing its image');
+  requireSafeRollback(rights, stack);
 }
 
 /** The store that checks everything that the call writes, and the checks for the rest. */
@@ -140,44 +140,44 @@ export function confine(
   { store, clock, reportedImages }: ConfineOptions,
   caller: Caller,
 ): { readonly store: Store; readonly confinement: Confinement } {
-  const scopeOf = (tx: ReadTransaction): Scope => {
+  const rightsOf = (tx: ReadTransaction): Rights => {
     const subject = subjectOf(tx, caller, clock.now());
     if (subject === undefined) throw invalidCredential();
-    return new Scope(tx, subject, (name) => reportedImages?.find(name, () => true)?.digest);
+    return new Rights(tx, subject, (name) => reportedImages?.find(name, () => true)?.digest);
   };
-  const check = (work: (scope: Scope) => void): void => store.view((tx) => work(scopeOf(tx)));
+  const check = (work: (rights: Rights) => void): void => store.view((tx) => work(rightsOf(tx)));
   const confinement: Confinement = {
-    requireExec: (task) => check((scope) => requireExec(scope, task)),
+    requireExec: (task) => check((rights) => requireExec(rights, task)),
     requireModel: ({ spec }) =>
-      check((scope) =>
-        scope.requireRole(Role.DEPLOYER, stackOf(spec), `running a copy of service ${spec?.name}`),
+      check((rights) =>
+        rights.requireRole(Role.DEPLOYER, stackOf(spec), `running a copy of service ${spec?.name}`),
       ),
-    requireBackup: (volume, secret) => check((scope) => requireVolumeData(scope, volume, secret)),
+    requireBackup: (volume, secret) => check((rights) => requireVolumeData(rights, volume, secret)),
     requireRestore: (volume, secret, nodeId) =>
-      check((scope) => {
-        requireVolumeData(scope, volume, secret);
-        requireReplaceableData(scope, volume.spec);
-        if (nodeId !== volume.nodeId) requireNodeChoice(scope, volume.spec, nodeId);
+      check((rights) => {
+        requireVolumeData(rights, volume, secret);
+        requireReplaceableData(rights, volume.spec);
+        if (nodeId !== volume.nodeId) requireNodeChoice(rights, volume.spec, nodeId);
       }),
     requireNodeFiles: ({ spec }) =>
-      check((scope) => {
+      check((rights) => {
         const need = onNode('a path on a node', 'use a file of your own machine');
-        scope.require(stackOf(spec), `volume ${spec?.name}`, [{ ...need, field: 'url' }]);
+        rights.require(stackOf(spec), `volume ${spec?.name}`, [{ ...need, field: 'url' }]);
       }),
     requirePassword: ({ spec }, secret) =>
-      check((scope) => {
-        const need = passwordNeed(scope, stackOf(spec), secret);
+      check((rights) => {
+        const need = passwordNeed(rights, stackOf(spec), secret);
         if (need !== undefined)
-          scope.require(stackOf(spec), `volume ${spec?.name}`, [
+          rights.require(stackOf(spec), `volume ${spec?.name}`, [
             { ...need, field: 'password_secret' },
           ]);
       }),
-    requirePush: (name) => check((scope) => requirePush(scope, name)),
+    requirePush: (name) => check((rights) => requirePush(rights, name)),
     requirePull: () =>
-      check((scope) => {
-        if (!hasAnyHost(scope) && !scope.deploys(''))
+      check((rights) => {
+        if (!hasAnyHost(rights) && !rights.deploys(''))
           throw hostRefusal('pulling an image for all stacks', 'image', 'let a service pull it');
       }),
   };
-  return { store: confinedStore(store, scopeOf), confinement };
+  return { store: confinedStore(store, rightsOf), confinement };
 }

@@ -5,8 +5,8 @@ import { parseImageReference, stackRegistry } from '#spec/validation';
 import { clusterOf } from '../../base/objects/refs.ts';
 import { onStacks } from '#spec/catalogue/table';
 import type { Need } from '#spec/catalogue/table';
-import { stackOf } from './scope.ts';
-import type { Scope } from './scope.ts';
+import { stackOf } from './rights.ts';
+import type { Rights } from './rights.ts';
 
 export interface Image {
   readonly registry: string;
@@ -33,7 +33,7 @@ export const containersOf = (spec: ServiceSpec | undefined): readonly ContainerS
 
 /** The stack in a name such as tessera.internal/shop/web; undefined for other images. */
 export function stackOfImage(
-  { tx, subject }: Scope,
+  { tx, subject }: Rights,
   { registry, path }: Image,
 ): string | undefined {
   if (registry !== stackRegistry) return undefined;
@@ -61,7 +61,7 @@ function privateImages({ spec, imageDigests }: Service): readonly Image[] {
 
 /** `stackSpecs`: the stack's services so far. It keeps the repositories that it has, since somebody has allowed them. */
 export function imageNeed(
-  scope: Scope,
+  rights: Rights,
   name: string,
   stackSpecs: readonly (ServiceSpec | undefined)[],
 ): Need | undefined {
@@ -72,20 +72,20 @@ export function imageNeed(
     .filter(({ repository }) => repository === image.repository);
   if (known.some(({ digest }) => image.digest === '' || digest === image.digest)) return undefined;
   const isNew = known.length === 0;
-  const owner = stackOfImage(scope, image);
+  const owner = stackOfImage(rights, image);
   const foreign = onStacks(`the image ${name}, which is not this stack's,`, 'use another image');
-  if (isNew && owner !== undefined && !scope.deploys(owner)) return foreign;
+  if (isNew && owner !== undefined && !rights.deploys(owner)) return foreign;
   // Nodes find an image by its digest under any name. Two stacks may have pushed the same one.
   const isPushed =
-    owner !== undefined && scope.pushedDigest(name.split('@')[0] ?? '') === image.digest;
+    owner !== undefined && rights.pushedDigest(name.split('@')[0] ?? '') === image.digest;
   const isSame = ({ repository, digest }: Image): boolean =>
     repository === image.repository
       ? isNew && owner === undefined
       : image.digest !== '' && digest === image.digest && !isPushed;
-  for (const service of scope.services)
-    if (!scope.deploys(stackOf(service.spec)) && privateImages(service).some(isSame))
+  for (const service of rights.services)
+    if (!rights.deploys(stackOf(service.spec)) && privateImages(service).some(isSame))
       return foreign;
-  const login = clusterOf(scope.tx).registryLogins.find((one) => one.registry === image.registry);
+  const login = clusterOf(rights.tx).registryLogins.find((one) => one.registry === image.registry);
   if (!isNew || login === undefined || login.isShared || isOfficial(image)) return undefined;
   return onStacks(
     `pulling ${name} with the cluster's login for ${image.registry}`,

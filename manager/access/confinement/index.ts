@@ -4,5 +4,5 @@
  */
 export { requireCommandAuthor } from './backup-commands.ts';
 export { confine } from './confine.ts';
-export type { Confinement } from './confine.ts';
+export type { ConfineOptions, Confinement } from './confine.ts';
 export { isSharedWith, sharingLabel } from './sharing.ts';

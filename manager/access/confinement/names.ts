@@ -4,7 +4,7 @@
  */
 import { onStacks } from '#spec/catalogue/table';
 import type { Need } from '#spec/catalogue/table';
-import type { Scope } from './scope.ts';
+import type { Rights } from './rights.ts';
 
 /** More would make matching slow. */
 const wildcardsMax = 3;
@@ -48,12 +48,12 @@ export function doPatternsOverlap(a: string, b: string): boolean {
  * a stack with a shorter name must not fit either.
  */
 export function nameNeed(
-  scope: Scope,
+  rights: Rights,
   stack: string,
   name: string,
   isUnlabelled = false,
 ): Need | undefined {
-  if (scope.deploys('')) return undefined;
+  if (rights.deploys('')) return undefined;
   const lower = name.toLowerCase();
   if (!lower.startsWith(`${stack.toLowerCase()}_`))
     return onStacks(`the name ${name}`, `use a name that begins with ${stack}_`);
@@ -61,7 +61,7 @@ export function nameNeed(
     .filter(({ index }) => isUnlabelled || index >= stack.length)
     .map(({ index }) => lower.slice(0, index));
   const isTaken = (other: string): boolean => prefixes.some((one) => matchesName(one, other));
-  return scope.otherStacks.some(isTaken)
+  return rights.otherStacks.some(isTaken)
     ? onStacks(`the name ${name}, which another stack could use too,`, 'choose another name')
     : undefined;
 }

@@ -6,8 +6,8 @@ import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../../st
 import { isGlobal } from '../../base/tasks/service-config.ts';
 import { slotMounting } from '../../volumes/claims.ts';
 import { onStacks } from '#spec/catalogue/table';
-import { stackOf } from './scope.ts';
-import type { FieldNeed } from './scope.ts';
+import { stackOf } from './rights.ts';
+import type { FieldNeed } from './rights.ts';
 
 /** By what is counted, in the words of the refusal. */
 type Amounts = ReadonlyMap<string, number>;

@@ -34,8 +34,8 @@ import { usesOf } from '#spec/catalogue/walk';
 import type { Use } from '#spec/catalogue/walk';
 import { containersOf, imageNeed } from './images.ts';
 import { doPatternsOverlap, matchesName, nameNeed, namePattern } from './names.ts';
-import { stackOf } from './scope.ts';
-import type { FieldNeed, Labelled, Scope } from './scope.ts';
+import { stackOf } from './rights.ts';
+import type { FieldNeed, Labelled, Rights } from './rights.ts';
 import { isSharedWith, sharingLabel } from './sharing.ts';
 
 const shareIt = (stack: string): string =>
@@ -43,31 +43,31 @@ const shareIt = (stack: string): string =>
 
 /** `found`: what `ref` resolves to. Specs in a stack's history may refer to objects that no longer exist. */
 function ownerNeed(
-  scope: Scope,
+  rights: Rights,
   stack: string,
   type: string,
   ref: string,
   found: Labelled | undefined,
 ): Need | undefined {
-  if (found === undefined) return nameNeed(scope, stack, ref);
-  if (scope.deploys(stackOf(found))) return undefined;
+  if (found === undefined) return nameNeed(rights, stack, ref);
+  if (rights.deploys(stackOf(found))) return undefined;
   const what = `${type} ${found.name}, which is not this stack's,`;
   if (type === 'service') return onStacks(what);
   return isSharedWith(found.labels, stack) ? undefined : onStacks(what, shareIt(stack));
 }
 
 function networkNeed(
-  scope: Scope,
+  rights: Rights,
   stack: string,
   { network, aliases, addresses }: NetworkAttachmentConfig,
   what = 'alias',
 ): Need | undefined {
-  const found = (scope.tx.get('network', network) ?? scope.tx.byName('network', network))?.spec;
-  const need = ownerNeed(scope, stack, 'network', network, found);
-  if (need !== undefined || found === undefined || scope.deploys(stackOf(found))) return need;
+  const found = (rights.tx.get('network', network) ?? rights.tx.byName('network', network))?.spec;
+  const need = ownerNeed(rights, stack, 'network', network, found);
+  if (need !== undefined || found === undefined || rights.deploys(stackOf(found))) return need;
   if (addresses.length > 0) return onStacks(`a fixed address on the shared network ${found.name}`);
   // Services with the same alias share its traffic, and an alias hides a name on the internet.
-  const alias = aliases.find((one) => one.includes('.') || nameNeed(scope, stack, one));
+  const alias = aliases.find((one) => one.includes('.') || nameNeed(rights, stack, one));
   return alias === undefined
     ? undefined
     : onStacks(
@@ -77,21 +77,21 @@ function networkNeed(
 }
 
 /** The same as for an alias on each network that has the name. */
-function dnsNameNeed(scope: Scope, spec: ServiceSpec, name: string): Need | undefined {
+function dnsNameNeed(rights: Rights, spec: ServiceSpec, name: string): Need | undefined {
   return (spec.task?.networks ?? [])
-    .filter(({ network }) => !isNodeNetwork(network) && !isGuestOn(scope.tx, spec, network))
-    .map((one) => networkNeed(scope, stackOf(spec), { ...one, aliases: [name] }, 'DNS name'))
+    .filter(({ network }) => !isNodeNetwork(network) && !isGuestOn(rights.tx, spec, network))
+    .map((one) => networkNeed(rights, stackOf(spec), { ...one, aliases: [name] }, 'DNS name'))
     .find((need) => need !== undefined);
 }
 
-function volumeNeed(scope: Scope, stack: string, { id, spec }: Volume): Need | undefined {
+function volumeNeed(rights: Rights, stack: string, { id, spec }: Volume): Need | undefined {
   const isStorage = Object.keys(spec?.options ?? {}).length > 0;
   if (isStorage && !isSharedWith(spec?.labels, stack))
     return onNode(`volume ${spec?.name ?? id}, which mounts storage of the node,`, shareIt(stack));
-  return ownerNeed(scope, stack, 'volume', id, spec);
+  return ownerNeed(rights, stack, 'volume', id, spec);
 }
 
-function mountNeed(scope: Scope, spec: ServiceSpec, { kind, source }: Mount): Need | undefined {
+function mountNeed(rights: Rights, spec: ServiceSpec, { kind, source }: Mount): Need | undefined {
   const stack = stackOf(spec);
   const pattern = namePattern(source, spec.name);
   if (pattern === undefined)
@@ -102,13 +102,13 @@ function mountNeed(scope: Scope, spec: ServiceSpec, { kind, source }: Mount): Ne
   const isCluster = kind === MountKind.CLUSTER;
   // A local mount is converted only if it has the cluster volume's exact name.
   const mayBeCluster = isCluster || !source.includes('{{');
-  const exact = mayBeCluster ? scope.tx.byName('volume', pattern) : undefined;
-  if (exact !== undefined) return volumeNeed(scope, stack, exact);
-  const need = nameNeed(scope, stack, pattern, !isCluster);
+  const exact = mayBeCluster ? rights.tx.byName('volume', pattern) : undefined;
+  if (exact !== undefined) return volumeNeed(rights, stack, exact);
+  const need = nameNeed(rights, stack, pattern, !isCluster);
   if (need !== undefined || !isCluster || !pattern.includes('*')) return need;
-  for (const volume of scope.tx.list('volume')) {
+  for (const volume of rights.tx.list('volume')) {
     if (volume.isRemoving || !matchesName(pattern, volume.spec?.name ?? '')) continue;
-    const kind = volumeNeed(scope, stack, volume)?.kind;
+    const kind = volumeNeed(rights, stack, volume)?.kind;
     const what = `the template ${quoted(source)}, which fits a volume that this stack may not mount,`;
     if (kind !== undefined) return { kind, what, remedy: 'choose another name' };
   }
@@ -127,7 +127,7 @@ function isReservedPort(tx: ReadTransaction, port: number): boolean {
   return [...tx.list('node')].some((node) => node.managerStatus?.address.endsWith(`:${port}`));
 }
 
-function portNeed({ tx }: Scope, { publishedPort, hostIp }: PortConfig): Need | undefined {
+function portNeed({ tx }: Rights, { publishedPort, hostIp }: PortConfig): Need | undefined {
   if (isReservedPort(tx, publishedPort))
     return onNode(`port ${publishedPort}, which is reserved for the nodes,`, 'choose another port');
   // The virtual IPs and gateways of all networks are addresses of the node too.
@@ -138,39 +138,40 @@ function portNeed({ tx }: Scope, { publishedPort, hostIp }: PortConfig): Need | 
   return onStacks(`publishing on ${hostIp}, which is not the address of a node,`, 'omit it');
 }
 
-function nameserverNeed(scope: Scope, stack: string, server: string): Need | undefined {
+function nameserverNeed(rights: Rights, stack: string, server: string): Need | undefined {
   const address = parseIpAddress(server);
   const isInside = (subnet: string): boolean => {
     const cidr = parseCidr(subnet);
     return cidr !== undefined && address !== undefined && cidrContains(cidr, address);
   };
-  const { spec } = [...scope.tx.list('network')].find((one) => subnetsOf(one).some(isInside)) ?? {};
-  return spec === undefined || ownerNeed(scope, stack, 'network', '', spec) === undefined
+  const { spec } =
+    [...rights.tx.list('network')].find((one) => subnetsOf(one).some(isInside)) ?? {};
+  return spec === undefined || ownerNeed(rights, stack, 'network', '', spec) === undefined
     ? undefined
     : onStacks(`--dns ${server}, which is on a network of another stack,`);
 }
 
 /** The node connects to the store that the secret names, so an admin must have chosen the secret. */
-export function storeNeed({ tx }: Scope, stack: string, secret: string): Need | undefined {
+export function storeNeed({ tx }: Rights, stack: string, secret: string): Need | undefined {
   return isSharedWith(tx.byName('secret', secret)?.spec?.labels, stack)
     ? undefined
     : onNode('an object store', `use a secret with the label ${sharingLabel}=${stack}`);
 }
 
 /** A password opens backups, so it needs what mounting the secret needs. */
-export const passwordNeed = (scope: Scope, stack: string, secret: string): Need | undefined =>
+export const passwordNeed = (rights: Rights, stack: string, secret: string): Need | undefined =>
   secret === ''
     ? undefined
-    : ownerNeed(scope, stack, 'secret', secret, scope.tx.byName('secret', secret)?.spec);
+    : ownerNeed(rights, stack, 'secret', secret, rights.tx.byName('secret', secret)?.spec);
 
-const backupNeed = (scope: Scope, stack: string, backup: VolumeBackupPolicy): Need | undefined =>
-  passwordNeed(scope, stack, backup.passwordSecret) ??
+const backupNeed = (rights: Rights, stack: string, backup: VolumeBackupPolicy): Need | undefined =>
+  passwordNeed(rights, stack, backup.passwordSecret) ??
   (backup.url === ''
     ? onNode('a backup to a directory of a node')
-    : storeNeed(scope, stack, backup.secret));
+    : storeNeed(rights, stack, backup.secret));
 
-function lastingNeed(scope: Scope, spec: Labelled, { access }: Use): Need | undefined {
-  const { tx } = scope;
+function lastingNeed(rights: Rights, spec: Labelled, { access }: Use): Need | undefined {
+  const { tx } = rights;
   const stack = stackOf(spec);
   switch (access.kind) {
     case 'node':
@@ -180,28 +181,28 @@ function lastingNeed(scope: Scope, spec: Labelled, { access }: Use): Need | unde
     case 'config': {
       const { source, name } = access.file;
       const found = tx.get(access.kind, source) ?? tx.byName(access.kind, name || source);
-      return ownerNeed(scope, stack, access.kind, name || source, found?.spec);
+      return ownerNeed(rights, stack, access.kind, name || source, found?.spec);
     }
     case 'network':
-      return networkNeed(scope, stack, access.attachment);
+      return networkNeed(rights, stack, access.attachment);
     case 'dnsName':
-      return dnsNameNeed(scope, spec as ServiceSpec, access.name);
+      return dnsNameNeed(rights, spec as ServiceSpec, access.name);
     case 'volume':
-      return mountNeed(scope, spec as ServiceSpec, access.mount);
+      return mountNeed(rights, spec as ServiceSpec, access.mount);
     case 'service':
-      return ownerNeed(scope, stack, 'service', access.name, tx.serviceByName(access.name)?.spec);
+      return ownerNeed(rights, stack, 'service', access.name, tx.serviceByName(access.name)?.spec);
     case 'stack':
-      return scope.deploys(access.name)
+      return rights.deploys(access.name)
         ? undefined
         : onStacks(`an affinity rule for the tasks of stack ${quoted(access.name)}`);
     case 'socket':
-      return scope.holds(access.socket, stack) ? undefined : onNode('--docker-socket');
+      return rights.holds(access.socket, stack) ? undefined : onNode('--docker-socket');
     case 'port':
-      return portNeed(scope, access.port);
+      return portNeed(rights, access.port);
     case 'nameserver':
-      return nameserverNeed(scope, stack, access.name);
+      return nameserverNeed(rights, stack, access.name);
     case 'backup':
-      return backupNeed(scope, stack, access.backup);
+      return backupNeed(rights, stack, access.backup);
     case 'image':
     case 'placement':
       return undefined;
@@ -209,20 +210,24 @@ function lastingNeed(scope: Scope, spec: Labelled, { access }: Use): Need | unde
 }
 
 /** What these uses of a spec need for as long as the spec has them. */
-export function* needsOf(scope: Scope, spec: Labelled, uses: readonly Use[]): Generator<FieldNeed> {
+export function* needsOf(
+  rights: Rights,
+  spec: Labelled,
+  uses: readonly Use[],
+): Generator<FieldNeed> {
   for (const use of uses) {
-    const need = lastingNeed(scope, spec, use);
+    const need = lastingNeed(rights, spec, use);
     if (need !== undefined) yield { ...need, field: use.field };
   }
 }
 
 /** Why the caller may not run code of their own with this spec, if they have no host permission. */
-export function lockOf(scope: Scope, spec: ServiceSpec | undefined): FieldNeed | undefined {
-  return spec && scope.firstUnmet(needsOf(scope, spec, usesOf(serviceTable, spec)));
+export function lockOf(rights: Rights, spec: ServiceSpec | undefined): FieldNeed | undefined {
+  return spec && rights.firstUnmet(needsOf(rights, spec, usesOf(serviceTable, spec)));
 }
 
 /** The services that mount a volume whose name fits `pattern`, now or after a rollback. */
-export function servicesMounting(scope: Scope, pattern: string): readonly Service[] {
+export function servicesMounting(rights: Rights, pattern: string): readonly Service[] {
   const mounts = (spec: ServiceSpec | undefined): boolean =>
     containersOf(spec).some((container) =>
       container.mounts.some(({ kind, source }) => {
@@ -231,19 +236,23 @@ export function servicesMounting(scope: Scope, pattern: string): readonly Servic
         return other !== undefined && doPatternsOverlap(pattern, other);
       }),
     );
-  return scope.services.filter(({ spec, previousSpec }) => mounts(spec) || mounts(previousSpec));
+  return rights.services.filter(({ spec, previousSpec }) => mounts(spec) || mounts(previousSpec));
 }
 
-function newMountNeed(scope: Scope, spec: ServiceSpec, { kind, source }: Mount): Need | undefined {
+function newMountNeed(
+  rights: Rights,
+  spec: ServiceSpec,
+  { kind, source }: Mount,
+): Need | undefined {
   const pattern = namePattern(source, spec.name) ?? '';
-  const volume = kind === MountKind.CLUSTER ? scope.tx.byName('volume', pattern) : undefined;
+  const volume = kind === MountKind.CLUSTER ? rights.tx.byName('volume', pattern) : undefined;
   if (isSharedWith(volume?.spec?.labels, stackOf(spec))) return undefined;
-  const others = servicesMounting(scope, pattern).filter((one) => one.spec?.name !== spec.name);
-  const isOwn = (one: Service): boolean => scope.deploys(stackOf(one.spec));
+  const others = servicesMounting(rights, pattern).filter((one) => one.spec?.name !== spec.name);
+  const isOwn = (one: Service): boolean => rights.deploys(stackOf(one.spec));
   if (volume === undefined && !others.every(isOwn))
     return onStacks(`volume ${source}, which another stack mounts,`, 'choose another name');
   // What one service writes, another may execute.
-  const locked = others.find((one) => isOwn(one) && lockOf(scope, one.spec) !== undefined);
+  const locked = others.find((one) => isOwn(one) && lockOf(rights, one.spec) !== undefined);
   if (locked !== undefined)
     return onNode(`volume ${source}, which the privileged service ${locked.spec?.name} mounts,`);
   // Its first task would create it outside the stack.
@@ -255,7 +264,7 @@ function newMountNeed(scope: Scope, spec: ServiceSpec, { kind, source }: Mount):
 const isManager = ({ spec }: Node): boolean => spec?.role === NodeRole.MANAGER;
 
 /** For a choice of nodes that leaves only managers, in a cluster that has workers. */
-export function managersNeed({ tx }: Scope, isChosen: (node: Node) => boolean): Need | undefined {
+export function managersNeed({ tx }: Rights, isChosen: (node: Node) => boolean): Need | undefined {
   const nodes = [...tx.list('node')];
   const chosen = nodes.filter(isChosen);
   return chosen.length > 0 && chosen.every(isManager) && !nodes.every(isManager)
@@ -263,10 +272,10 @@ export function managersNeed({ tx }: Scope, isChosen: (node: Node) => boolean): 
     : undefined;
 }
 
-function newPortNeed(scope: Scope, { protocol, publishedPort }: PortConfig): Need | undefined {
+function newPortNeed(rights: Rights, { protocol, publishedPort }: PortConfig): Need | undefined {
   // With mode=host, either task may get the port on a node, and with it the other's clients.
-  const others = scope.tx.byIndex('service', 'publishedPort', portKey(protocol, publishedPort));
-  return [...others].every(({ spec }) => scope.deploys(stackOf(spec)))
+  const others = rights.tx.byIndex('service', 'publishedPort', portKey(protocol, publishedPort));
+  return [...others].every(({ spec }) => rights.deploys(stackOf(spec)))
     ? undefined
     : onStacks(`port ${publishedPort}, which another stack publishes,`, 'choose another port');
 }
@@ -289,18 +298,18 @@ export function addedUses(now: readonly Use[], before: readonly Use[]): readonly
  * away from its deployers. `stackSpecs`: the stack's services before the change.
  */
 export function* needsWhenAdded(
-  scope: Scope,
+  rights: Rights,
   spec: ServiceSpec,
   uses: readonly Use[],
   stackSpecs: readonly (ServiceSpec | undefined)[],
 ): Generator<FieldNeed> {
   for (const { field, access } of uses) {
     let need: Need | undefined;
-    if (access.kind === 'volume') need = newMountNeed(scope, spec, access.mount);
-    else if (access.kind === 'port') need = newPortNeed(scope, access.port);
+    if (access.kind === 'volume') need = newMountNeed(rights, spec, access.mount);
+    else if (access.kind === 'port') need = newPortNeed(rights, access.port);
     else if (access.kind === 'placement')
-      need = managersNeed(scope, (node) => satisfiesPlacement(node, access.placement));
-    else if (access.kind === 'image') need = imageNeed(scope, access.name, stackSpecs);
+      need = managersNeed(rights, (node) => satisfiesPlacement(node, access.placement));
+    else if (access.kind === 'image') need = imageNeed(rights, access.name, stackSpecs);
     if (need !== undefined) yield { ...need, field };
   }
 }

@@ -2,7 +2,8 @@
 import { ClusterError } from '#lib';
 import { Role } from '#proto';
 import type { Grant } from '#proto';
-import { matchesStack, stackLabel } from '#spec/stack-label';
+import { stackLabel } from '#spec/stack-label';
+import { roleIn } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import { methods } from '../methods.ts';
 import type { MethodDefinition } from '../methods.ts';
@@ -26,14 +27,6 @@ export const permissions: readonly Permission[] = Object.values(methods).flatMap
   if (one !== methods.updateService) return [one];
   return [{ ...one, verb: 'scale' }, { ...one, verb: 'restart' }, specUpdate];
 });
-
-/** The highest role in a stack; '' stands for objects outside stacks. */
-export function roleIn(grants: readonly Grant[], stack: string): Role {
-  let highest: Role = Role.NONE;
-  for (const { role, stackPattern } of grants)
-    if (role > highest && matchesStack(stackPattern, stack)) highest = role;
-  return highest;
-}
 
 /** Without `stack`: in at least one stack. */
 export function isPermitted({ grants }: Subject, permission: Permission, stack?: string): boolean {

@@ -3,6 +3,7 @@ import { ClusterError } from '#lib';
 import { Role, clusterMountsOf, hiddenName } from '#proto';
 import type { Cluster, Config, Grant, Network, Node, Secret, Task, Volume } from '#proto';
 import { stackLabel } from '#scheduler';
+import { roleIn } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import { isSharedWith } from '../confinement/index.ts';
 import { redactCluster } from '../../base/objects/redact.ts';
@@ -12,7 +13,7 @@ import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../../st
 import { hideMentions } from '../../base/tasks/mentions.ts';
 import { methods } from '../methods.ts';
 import type { MethodDefinition } from '../methods.ts';
-import { refusalOf, roleIn, roles } from './permissions.ts';
+import { refusalOf, roles } from './permissions.ts';
 import { withMessages, withoutOutput, withoutValues } from './redaction.ts';
 import type { Rewrite } from './redaction.ts';
 

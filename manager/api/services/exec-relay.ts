@@ -5,9 +5,9 @@ import { encodedBy, ExecInput, ExecOutput, OpenExecRequest } from '#proto';
 import type { CallContext, ControlService, Handlers, NodeStream } from '#proto';
 import { printable } from '../../base/agent-requests/index.ts';
 import type { AuditLog } from '../../access/audit/index.ts';
-import { auditedCall } from '../audit.ts';
-import { authorized } from '../authorize.ts';
-import type { AuthorizeOptions } from '../authorize.ts';
+import { auditedCall } from '../../access/audit/index.ts';
+import { authorized } from '../../access/authorize.ts';
+import type { AuthorizeOptions } from '../../access/authorize.ts';
 import type { AnyHandler } from '../../access/roles/scoped-calls.ts';
 import type { StreamHub } from '../../base/streams/stream-hub-io.ts';
 

@@ -7,7 +7,7 @@ import { requireSubject } from '../../access/auth/subject.ts';
 import { findScope } from '../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlOptions } from '../options.ts';
-import { roleIn } from '../../access/roles/permissions.ts';
+import { roleIn } from '../../access/auth/grants.ts';
 
 /** All tasks of a service, or one task. */
 export interface LogScope {

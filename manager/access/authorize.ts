@@ -1,23 +1,26 @@
 /** The one check of every call to the control API, whichever way it came in. */
 import { ClusterError, rateLimitedLogger, withDeadline } from '#lib';
-import type { Ms } from '#lib';
+import type { Basics, Ms } from '#lib';
 import { ControlService, isRevocable } from '#proto';
-import type { CallContext, Caller } from '#proto';
-import { invalidCredential, subjectOf } from '../access/auth/subject.ts';
-import type { Subject } from '../access/auth/subject.ts';
-import { auditedCall } from './audit.ts';
-import { methods } from '../access/methods.ts';
-import type { MethodName } from '../access/methods.ts';
-import type { ControlHandlers, ControlOptions } from './options.ts';
-import { OpenStreams, requireStillHeld } from '../access/roles/open-streams.ts';
-import { isPermitted, refusalOf } from '../access/roles/permissions.ts';
-import type { AnyHandler } from '../access/roles/scoped-calls.ts';
-import { endedTask } from '../access/auth/task-subject.ts';
+import type { CallContext, Caller, Handlers } from '#proto';
+import { invalidCredential, subjectOf } from './auth/subject.ts';
+import type { Subject } from './auth/subject.ts';
+import { auditedCall } from './audit/index.ts';
+import type { AuditLog } from './audit/index.ts';
+import { methods } from './methods.ts';
+import type { MethodName } from './methods.ts';
+import type { Store } from '../store/types.ts';
+import { OpenStreams, requireStillHeld } from './roles/open-streams.ts';
+import { isPermitted, refusalOf } from './roles/permissions.ts';
+import type { AnyHandler } from './roles/scoped-calls.ts';
+import { endedTask } from './auth/task-subject.ts';
 
-export type AuthorizeOptions = Pick<
-  ControlOptions,
-  'store' | 'audit' | 'clock' | 'log' | 'metrics'
->;
+export interface AuthorizeOptions extends Pick<Basics, 'clock' | 'log' | 'metrics'> {
+  readonly store: Store;
+  readonly audit?: AuditLog | undefined;
+}
+
+type ControlHandlers = Handlers<typeof ControlService>;
 
 /** A call that has passed the check. */
 export interface AdmittedCall {

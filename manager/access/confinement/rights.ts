@@ -2,9 +2,9 @@
 import { ClusterError } from '#lib';
 import { Role, RoleNames } from '#proto';
 import type { DockerSocket, Service } from '#proto';
-import { matchesStack, stackLabel } from '#spec/stack-label';
+import { stackLabel } from '#spec/stack-label';
 import { quoted } from '#spec/validation';
-import { covers } from '../auth/grants.ts';
+import { covers, roleIn } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { Need } from '#spec/catalogue/table';
@@ -27,7 +27,7 @@ export interface FieldNeed extends Need {
 export type PushedDigest = (name: string) => string | undefined;
 
 /** Valid as long as its transaction is open and unchanged. */
-export class Scope {
+export class Rights {
   readonly tx: ReadTransaction;
   readonly subject: Subject;
   readonly pushedDigest: PushedDigest;
@@ -41,9 +41,7 @@ export class Scope {
   }
 
   has(role: Role, stack: string): boolean {
-    return this.subject.grants.some(
-      (grant) => grant.role >= role && matchesStack(grant.stackPattern, stack),
-    );
+    return roleIn(this.subject.grants, stack) >= role;
   }
 
   /** For the stack '': whether the caller is a deployer of the whole cluster. */
@@ -52,10 +50,8 @@ export class Scope {
   }
 
   hasHost(stack: string, role: Role = Role.DEPLOYER): boolean {
-    return this.subject.grants.some(
-      (grant) =>
-        grant.hasHostAccess && grant.role >= role && matchesStack(grant.stackPattern, stack),
-    );
+    const grants = this.subject.grants.filter(({ hasHostAccess }) => hasHostAccess);
+    return roleIn(grants, stack) >= role;
   }
 
   /** Whether the caller may do everything that this socket of a service in `stack` allows. */
