@@ -23,6 +23,7 @@ import {
 } from '../monitoring/alerts/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 type AlertHandlers = Pick<
   ControlHandlers,
@@ -42,7 +43,7 @@ export function alertHandlers(options: ControlOptions): AlertHandlers {
   const changed = AlertsChanged.create();
   /** Pending alerts are not in the store, so the scoped store cannot hide them. */
   const visible = (tx: ReadTransaction): readonly Alert[] => {
-    const all = tx.unscoped ?? tx;
+    const all = unscoped(tx);
     const current = currentAlerts(all, alerts?.observed() ?? []);
     return scope === undefined
       ? current
@@ -68,7 +69,7 @@ export function alertHandlers(options: ControlOptions): AlertHandlers {
 
     async listAlertRules(_request, { signal }) {
       await store.readBarrier(signal);
-      const rules = store.view((tx) => listRules(tx.unscoped ?? tx));
+      const rules = store.view((tx) => listRules(unscoped(tx)));
       return ListAlertRulesResponse.create({ rules });
     },
 

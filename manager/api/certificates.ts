@@ -6,6 +6,7 @@ import { retryCertificate } from '../ingress/certificates/retry.ts';
 import { certificateStatus } from '../ingress/certificates/status.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import { pageOf } from './pages.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 type CertificateHandlers = Pick<
   ControlHandlers,
@@ -37,7 +38,7 @@ export function routeCertificateHandlers({ store, clock }: ControlOptions): Cert
       await store.readBarrier(signal);
       const pemOf = (id: string): string =>
         new TextDecoder().decode(
-          store.view((tx) => (tx.unscoped ?? tx).get('issuer', id)?.certificatePem),
+          store.view((tx) => unscoped(tx).get('issuer', id)?.certificatePem),
         );
       return GetRouteRootsResponse.create({
         privateNamesPem: pemOf(rootIds.privateNames),

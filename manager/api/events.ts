@@ -7,6 +7,7 @@ import { readEventPage } from '../monitoring/history/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
 import type { Scope } from '../access/roles/scope.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 /** The attributes of a task's events that can quote its output, or name another service. */
 const messageNames: ReadonlySet<string> = new Set(['error', 'output']);
@@ -44,7 +45,7 @@ export function eventHandlers(options: ControlOptions): Pick<ControlHandlers, 'l
         return ListEventsResponse.create({ gaps });
       }
       const snapshot = store.readSnapshot();
-      const tx = snapshot.unscoped ?? snapshot;
+      const tx = unscoped(snapshot);
       return readEventPage(await history.journal(), request, (event) =>
         scope === undefined ? event : shownEvent(tx, scope, event),
       );

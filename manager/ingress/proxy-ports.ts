@@ -7,6 +7,7 @@ import { portKey } from '../store/network-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { gatewayRouteOf } from './gateway-route.ts';
 import { hasIngressLabel, hasRoutes, ingressSpecOf, proxyPorts, routedServices } from './routes.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 export const isProxyPort = ({ protocol, publishedPort }: PortConfig): boolean =>
   protocol === Protocol.TCP && proxyPorts.includes(publishedPort);
@@ -28,7 +29,7 @@ const elsewhere = 'publish it with mode=host on nodes without the label of --ing
 
 /** Why no proxy can listen; undefined if they can. Ignores the service with the id `exceptId`. */
 export function proxyPortConflict(tx: ReadTransaction, exceptId = ''): string | undefined {
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   const [cluster] = all.list('cluster');
   for (const port of proxyPorts) {
     if (cluster?.spec?.gatewayPort === port)
@@ -53,7 +54,7 @@ export function takesProxyPort(
   id: string,
   spec: ServiceSpec,
 ): number | undefined {
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   const port = takenPort(all, spec);
   if (port === undefined || spec.routes.length > 0 || gatewayRouteOf(all)) return port;
   for (const other of routedServices(all)) if (other.id !== id) return port;
@@ -73,6 +74,6 @@ export function requireNoProxyPort(tx: ReadTransaction, id: string, spec: Servic
 
 /** After a change of the ingress nodes or of the gateway's port. FAILED_PRECONDITION. */
 export function requireProxyPortsFree(tx: ReadTransaction): void {
-  const conflict = hasRoutes(tx.unscoped ?? tx) ? proxyPortConflict(tx) : undefined;
+  const conflict = hasRoutes(unscoped(tx)) ? proxyPortConflict(tx) : undefined;
   if (conflict !== undefined) throw new ClusterError('FAILED_PRECONDITION', conflict);
 }

@@ -8,6 +8,7 @@ import { matchesStack, stackLabel } from '#spec/stack-label';
 import { routeKey, routeKeys, routesOf, wildcardOver } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { ingressSpecOf, routedServices, servicesAt } from './routes.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 const stackOf = (spec: ServiceSpec | undefined): string => spec?.labels[stackLabel] ?? '';
 
@@ -60,7 +61,7 @@ export function routeConflict(
   spec: ServiceSpec,
   route: Route,
 ): string | undefined {
-  const tx = scoped.unscoped ?? scoped;
+  const tx = unscoped(scoped);
   const { host } = route;
   if (host === ingressSpecOf(tx)?.gatewayHost)
     return `${host} is the name of the cluster's HTTP API: choose another name`;

@@ -3,15 +3,14 @@ import type { AnyObject, IndexName, TableName, TableTypes } from './tables.ts';
 
 export type { AnyObject, IndexName, TableName, TableTypes };
 
+export const wholeState: unique symbol = Symbol('whole state');
+
 /** A consistent, synchronous view of the state. Valid only within the callback that receives it. */
 export interface ReadTransaction {
   /** The version (log index) of this view. */
   readonly version: number;
-  /**
-   * Set if this view has only what a caller may see: the whole state. For computations that depend on all objects, such
-   * as scheduling; whoever uses it must keep the other objects out of the result.
-   */
-  readonly unscoped?: ReadTransaction;
+  /** Set if this view has only what a caller may see; see unscoped.ts. */
+  readonly [wholeState]?: ReadTransaction;
   get<T extends TableName>(table: T, id: string): TableTypes[T] | undefined;
   /** In ascending order of id, starting after `afterId`. */
   list<T extends TableName>(table: T, afterId?: string): Iterable<TableTypes[T]>;

@@ -4,6 +4,7 @@ import type { Ms } from '#lib';
 import { ObjectStore, backupName } from '#proto';
 import type { StorePlace } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 /** Key names from the AWS credentials and config files. */
 const fields = {
@@ -68,7 +69,7 @@ export function objectStoreOf(
   if (secret === undefined)
     throw new ClusterError('NOT_FOUND', `secret ${secretName} not found: see 'tsctl secret ls'`);
   // A caller's view has no data of a shared secret. The credentials go only to the node.
-  const { data } = tx.unscoped?.get('secret', secret.id) ?? secret;
+  const { data } = unscoped(tx).get('secret', secret.id) ?? secret;
   const given = parseCredentials(secretName, data);
   const region = given.region || defaultRegion;
   const endpoint = given.endpoint || `https://s3.${region}.amazonaws.com`;

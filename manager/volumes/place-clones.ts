@@ -6,6 +6,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { pendingBytesIn } from '../base/tasks/volume-location.ts';
 import { hostOf, nameOf, refused } from './data-requests.ts';
 import { diskObstacle } from './plan-operation.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 /**
  * A node for the clones of all `sources` and the `tasks` that mount them: the one that the user has chosen, or else the
@@ -17,7 +18,7 @@ export function nodeForClones(
   tasks: readonly Task[],
   chosen?: Node,
 ): Node {
-  const pendingBytes = pendingBytesIn([...(tx.unscoped ?? tx).list('volume')]);
+  const pendingBytes = pendingBytesIn([...unscoped(tx).list('volume')]);
   const disks = sources.flatMap(({ disk }) => disk ?? []);
   const bytes = disks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const obstacleOn = (node: Node): string | undefined => {

@@ -5,10 +5,11 @@ import type { ServiceSpec, Volume, VolumeStorage } from '#proto';
 import { requireRange } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { mirrorObstacle } from '#spec/mirror-text';
+import { unscoped } from '../store/unscoped.ts';
 
 /** Why no volume can have two copies, or none on the node `homeId`; undefined if one can. A node that is down counts. */
 function copiesObstacle(tx: ReadTransaction, homeId = ''): string | undefined {
-  const nodes = [...(tx.unscoped ?? tx).list('node')];
+  const nodes = [...unscoped(tx).list('node')];
   const home = nodes.find(({ id }) => id === homeId);
   const obstacles = nodes.flatMap((node) => mirrorObstacle(node) ?? []);
   if (nodes.length - obstacles.length >= 2) return home && mirrorObstacle(home);
@@ -44,7 +45,7 @@ export function requireMountCopies(
 
 /** The settings of a new volume, with the cluster's default if they do not say how many copies it has. */
 export function withDefaultCopies(tx: ReadTransaction, storage: VolumeStorage): VolumeStorage {
-  const [cluster] = (tx.unscoped ?? tx).list('cluster');
+  const [cluster] = unscoped(tx).list('cluster');
   return storage.copies === 0 && cluster?.spec?.volumeCopies === 2
     ? { ...storage, copies: 2 }
     : storage;

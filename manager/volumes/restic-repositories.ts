@@ -9,6 +9,7 @@ import type { ReadTransaction } from '../store/types.ts';
 import { ownerOfBackups } from './backup-places.ts';
 import { hostOf, refused } from './data-requests.ts';
 import { objectStoreOf } from './object-store.ts';
+import { unscoped } from '../store/unscoped.ts';
 
 /** A folder of a node or in a store, as in a schedule, and the secrets for it. */
 export type BackupPlace = Pick<
@@ -39,7 +40,7 @@ export function passwordOf(tx: ReadTransaction, name: string): string {
   if (secret === undefined)
     throw new ClusterError('NOT_FOUND', `secret ${name} not found: see 'tsctl secret ls'`);
   // A caller's view has no data of a shared secret. The password goes only to the node.
-  const { data } = tx.unscoped?.get('secret', secret.id) ?? secret;
+  const { data } = unscoped(tx).get('secret', secret.id) ?? secret;
   const password = Buffer.from(data).toString().trim();
   if (password === '' || password.length > passwordLengthMax || /[\p{Cc}\uFFFD]/u.test(password))
     throw refused(

@@ -9,7 +9,7 @@ export const routeMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'manager/ingress/route-conflicts.ts',
-        find: 'const tx = scoped.unscoped ?? scoped;',
+        find: 'const tx = unscoped(scoped);',
         replace: 'const tx = scoped;',
       },
     ],

@@ -5,6 +5,7 @@ import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { requireExec } from './changes.ts';
 import type { Change } from './changes.ts';
 import { Rights } from './rights.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** Records the caller's grants with each command that it has set. They outlast its credential, which may be that of one job. */
 export function recordCommandAuthors(
@@ -26,7 +27,7 @@ export function requireCommandAuthor(tx: ReadTransaction, volume: Volume, task: 
   if (grants.length === 0) return;
   const author = { kind: 'user', name: '', grants } as const;
   try {
-    requireExec(new Rights(tx.unscoped ?? tx, author, () => undefined), task);
+    requireExec(new Rights(unscoped(tx), author, () => undefined), task);
   } catch (cause) {
     if (!hasCode(cause, 'PERMISSION_DENIED')) throw cause;
     throw new ClusterError(

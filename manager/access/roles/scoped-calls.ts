@@ -20,6 +20,7 @@ import { specWithoutValues, withoutValues } from './redaction.ts';
 import { stackOf } from './scope.ts';
 import type { Scope } from './scope.ts';
 import { withAutoscaleOf } from '../../base/objects/live-count.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 export type AnyHandler = (request: unknown, context: CallContext) => unknown;
 
@@ -75,7 +76,7 @@ function shownImages(tx: ReadTransaction, scope: Scope, response: ListImagesResp
       for (const { image } of [...(task?.containers ?? []), ...(task?.initContainers ?? [])])
         used.add(imageName(image));
   const isShown = (name: string): boolean => {
-    const stack = stackOfImage(tx.unscoped ?? tx, imageName(name));
+    const stack = stackOfImage(unscoped(tx), imageName(name));
     return stack === undefined ? used.has(imageName(name)) : scope.includes(stack);
   };
   const nodes = response.nodes.map((node) => ({
@@ -90,7 +91,7 @@ function shownImages(tx: ReadTransaction, scope: Scope, response: ListImagesResp
 /** A write that changes nothing may return an object straight from its transaction, where it is not redacted. */
 function shownResult(tx: ReadTransaction, scope: Scope, response: object): object {
   const { service, stack } = response as { service?: Service; stack?: Stack };
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   if (stack !== undefined) return { ...response, stack: scope.shown(all, 'stack', stack) };
   if (service === undefined) return response;
   const isDeployer = scope.roleIn(stackOf(all, 'service', service) ?? '') >= Role.DEPLOYER;

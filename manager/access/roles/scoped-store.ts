@@ -5,6 +5,7 @@
 import { ClusterError, hasCode } from '#lib';
 import type { Service, Task } from '#proto';
 import { sharingLabel } from '../confinement/index.ts';
+import { wholeState } from '../../store/types.ts';
 import type {
   AnyObject,
   Commit,
@@ -23,26 +24,26 @@ import type { Scope } from './scope.ts';
 import { conflictIndexes, standIns } from './stand-ins.ts';
 
 class ScopedReads implements ReadTransaction {
-  readonly unscoped: ReadTransaction;
+  readonly [wholeState]: ReadTransaction;
   protected readonly scope: Scope;
   readonly #checksConflicts: boolean;
 
   constructor(tx: ReadTransaction, scope: Scope) {
-    this.unscoped = tx;
+    this[wholeState] = tx;
     this.scope = scope;
     this.#checksConflicts = !scope.method.isRead || scope.method === methods.planChanges;
   }
 
   get version(): number {
-    return this.unscoped.version;
+    return this[wholeState].version;
   }
 
   get<T extends TableName>(table: T, id: string): TableTypes[T] | undefined {
-    return this.#found(table, this.unscoped.get(table, id));
+    return this.#found(table, this[wholeState].get(table, id));
   }
 
   byName<T extends TableName>(table: T, name: string): TableTypes[T] | undefined {
-    return this.#found(table, this.unscoped.byName(table, name));
+    return this.#found(table, this[wholeState].byName(table, name));
   }
 
   serviceByName(name: string): Service | undefined {
@@ -50,17 +51,17 @@ class ScopedReads implements ReadTransaction {
   }
 
   idsWithPrefix(table: TableName, prefix: string, limit: number): readonly string[] {
-    const ids = this.unscoped.idsWithPrefix(table, prefix, Infinity).values();
+    const ids = this[wholeState].idsWithPrefix(table, prefix, Infinity).values();
     return [...ids.filter((id) => this.get(table, id) !== undefined).take(limit)];
   }
 
   /** Includes hidden objects: counts are compared with the cluster's limits. */
   count(table: TableName): number {
-    return this.unscoped.count(table);
+    return this[wholeState].count(table);
   }
 
   list<T extends TableName>(table: T, afterId?: string): Iterable<TableTypes[T]> {
-    return this.#each(table, this.unscoped.list(table, afterId), true);
+    return this.#each(table, this[wholeState].list(table, afterId), true);
   }
 
   byIndex<T extends TableName>(
@@ -69,7 +70,7 @@ class ScopedReads implements ReadTransaction {
     key: string,
     afterId?: string,
   ): Iterable<TableTypes[T]> {
-    const all = this.unscoped.byIndex(table, index, key, afterId);
+    const all = this[wholeState].byIndex(table, index, key, afterId);
     return this.#each(table, all, conflictIndexes.has(index));
   }
 
@@ -78,17 +79,17 @@ class ScopedReads implements ReadTransaction {
   }
 
   tasksOfNode(nodeId: string, afterId?: string): Iterable<Task> {
-    return this.#each('task', this.unscoped.tasksOfNode(nodeId, afterId), true);
+    return this.#each('task', this[wholeState].tasksOfNode(nodeId, afterId), true);
   }
 
   protected shown<T extends TableName>(table: T, object: TableTypes[T]): TableTypes[T] | undefined {
-    return this.scope.shown(this.unscoped, table, object);
+    return this.scope.shown(this[wholeState], table, object);
   }
 
   #found<T extends TableName>(table: T, object: TableTypes[T] | undefined) {
     if (object === undefined) return undefined;
     const shown = this.shown(table, object);
-    if (shown === undefined) this.scope.noteMiss(this.unscoped, table, object);
+    if (shown === undefined) this.scope.noteMiss(this[wholeState], table, object);
     return shown;
   }
 

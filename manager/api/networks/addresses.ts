@@ -22,6 +22,7 @@ import type { Probed } from '../../ingress/addresses/index.ts';
 import { firstAnswer } from '../../base/agent-requests/first-answer.ts';
 import { tokenIn } from '../../base/hooks/hook.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 type AddressHandlers = Pick<
   ControlHandlers,
@@ -98,7 +99,7 @@ export function addressHandlers(options: ControlOptions): AddressHandlers {
       await store.readBarrier(signal);
       // Like nodes, addresses belong to no stack, and everybody's routes answer at them.
       const addresses = store.view((scoped) => {
-        const tx = scoped.unscoped ?? scoped;
+        const tx = unscoped(scoped);
         return [...tx.list('floatingAddress')].map((one) => addressStatus(tx, one));
       });
       return ListAddressesResponse.create({ addresses });

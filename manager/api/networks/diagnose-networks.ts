@@ -15,6 +15,7 @@ import type { ReadTransaction } from '../../store/types.ts';
 import { requestReport, requestTraces, withTraces } from './node-reports.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
 import { findNetwork, findNode } from '../../base/objects/refs.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const timeoutDefaultMs: Ms = 30_000;
 const timeoutMaxMs: Ms = 300_000;
@@ -70,7 +71,7 @@ export function diagnoseHandlers(
       );
       const found = diagnose(withTracedRules(answers, new Map(traced)), snapshot.names, reported);
       const isWhole = networkRefs.length + nodeRefs.length === 0;
-      const ofAddresses = isWhole ? store.view((tx) => addressProblems(tx.unscoped ?? tx)) : [];
+      const ofAddresses = isWhole ? store.view((tx) => addressProblems(unscoped(tx))) : [];
       return { ...found, problems: [...found.problems, ...ofAddresses] };
     },
   };

@@ -12,6 +12,7 @@ import { emptiedZone, findZone, newZone, updatedZone } from '../../ingress/dns/w
 import { isPaused, nameOf } from '../../ingress/dns/zones.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** Below the deadline of a forwarded call. */
 const readDeadlineMs = 50_000;
@@ -107,7 +108,7 @@ export function dnsZoneHandlers(
       await store.readBarrier(signal);
       return store.view((scoped) => {
         // The method needs a role in the whole cluster.
-        const tx = scoped.unscoped ?? scoped;
+        const tx = unscoped(scoped);
         const zones = name === '' ? [...tx.list('dnsZone')].map(brief) : [findZone(tx, name)];
         return ListDnsZonesResponse.create({
           zones: zones

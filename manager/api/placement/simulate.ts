@@ -17,6 +17,7 @@ import type { ReadTransaction } from '../../store/types.ts';
 import { isJob } from '../../base/tasks/job-config.ts';
 import { isGlobal, replicasOf } from '../../base/tasks/service-config.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const servicesMax = 1_000;
 
@@ -50,7 +51,7 @@ export function simulateHandlers({
 
 /** Only callers who see all stacks may simulate, and the result has no specs. */
 function currentState(shown: ReadTransaction, images: ImageIndex): SimulatedState {
-  const image = shown.unscoped ?? shown;
+  const image = unscoped(shown);
   return {
     nodes: image.list('node'),
     services: image.list('service'),

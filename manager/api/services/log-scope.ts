@@ -8,6 +8,7 @@ import { findScope } from '../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlOptions } from '../options.ts';
 import { roleIn } from '../../access/auth/grants.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** All tasks of a service, or one task. */
 export interface LogScope {
@@ -31,7 +32,7 @@ export function findLogScope(
   ref: string,
   caller: Caller,
 ): LogScope {
-  const { grants } = requireSubject(tx.unscoped ?? tx, caller, clock.now());
+  const { grants } = requireSubject(unscoped(tx), caller, clock.now());
   const mayRead = (stack: string): boolean => roleIn(grants, stack) >= Role.OPERATOR;
   try {
     const { service, task } = findScope(tx, ref);

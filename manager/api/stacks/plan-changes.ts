@@ -31,6 +31,7 @@ import { serviceHandlers } from '../services/services.ts';
 import { stackHandlers } from './stacks.ts';
 import { stackLabel } from '#scheduler';
 import { hiddenValuesOf } from '../../workloads/stacks/stack-revisions.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 type Answer = NonNullable<ApplyPlanResponse['answer']>;
 
@@ -152,7 +153,7 @@ export function planHandlers(
   const { store, clock, images } = options;
   const secret = (): Uint8Array => {
     const { keyPem = new Uint8Array(0) } =
-      store.view((tx) => clusterOf(tx.unscoped ?? tx)).rootCa ?? {};
+      store.view((tx) => clusterOf(unscoped(tx))).rootCa ?? {};
     assert(keyPem.length > 0, 'the cluster has a root key');
     return keyPem;
   };

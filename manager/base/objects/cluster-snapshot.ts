@@ -5,6 +5,7 @@ import { ClusterView, Meter, scoringOf } from '#scheduler';
 import type { ImageIndex, Pause, ScoringConfig } from '#scheduler';
 import type { ReadTransaction } from '../../store/types.ts';
 import { spaceClaim, volumeLocation } from '../tasks/volume-location.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** Objects read per turn of the event loop. */
 const slice = { itemsMax: 2_000, bytesMax: Infinity } as const;
@@ -49,7 +50,7 @@ export class ClusterSnapshot {
   ): Promise<ClusterSnapshot> {
     const snapshot = new ClusterSnapshot(state, clock, signal);
     // Hidden tasks take up room too. The scheduler's reasons count them, but never name them.
-    await snapshot.#read(state.image.unscoped ?? state.image);
+    await snapshot.#read(unscoped(state.image));
     return snapshot;
   }
 

@@ -7,6 +7,7 @@ import type { WriteTransaction } from '../../store/types.ts';
 import { acmeOf, whyNotAcme } from './names.ts';
 import { renewalAtMs } from './plan.ts';
 import { dateOf } from './status.ts';
+import { isScoped, unscoped } from '../../store/unscoped.ts';
 
 /** Between attempts that were asked for, so that a script cannot use up a name's failed validations at once. */
 const pauseMinMs: Ms = 60_000;
@@ -28,7 +29,7 @@ export function retryCertificate(
     new ClusterError('FAILED_PRECONDITION', `cannot order a certificate for ${host}: ${why}`);
   if (record.secret !== '')
     throw refusal(`it comes from a secret: run 'tsctl secret rotate ${record.secret} FILE'`);
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   const acme = acmeOf(all);
   const reason = whyNotAcme(host, acme);
   if (reason !== undefined || acme === undefined) throw refusal(reason ?? '');
@@ -54,6 +55,6 @@ export function retryCertificate(
     isRenewalForced: record.isRenewalForced || isForced,
   });
   // Only admins may write the account.
-  if (tx.unscoped === undefined && account?.attempts !== undefined)
+  if (!isScoped(tx) && account?.attempts !== undefined)
     tx.update('issuer', { ...account, attempts: { ...account.attempts, nextAtMs: 0 } });
 }

@@ -6,6 +6,7 @@ import type { ReadTransaction } from '../../store/types.ts';
 import { acmeOf, whyNotAcme } from './names.ts';
 import { attemptAtMs, budgetAtMs, dayMs, isOrdered, lifeOf, renewalAtMs } from './plan.ts';
 import { servedOf } from './served.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const { PENDING, VALID, RENEWING, FAILING, EXPIRED, UNUSED } = CertificateState;
 
@@ -54,7 +55,7 @@ export function certificateStatus(tx: ReadTransaction, host: string, nowMs: Ms):
   const record = tx.get('certificate', host);
   if (record === undefined)
     return CertificateStatus.create({ host, message: 'no certificate has been issued yet' });
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   const acme = acmeOf(all);
   const served = servedOf(record);
   let state: CertificateState = served === undefined ? PENDING : VALID;

@@ -5,6 +5,7 @@ import type { Alert } from '#proto';
 import type { ReadTransaction } from '../../store/types.ts';
 import { getsAlerts } from './channels/outbox.ts';
 import { silencedUntilMs } from './silences.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** About 1 MiB if all texts have their greatest length. */
 const listedMax = 1_000;
@@ -39,7 +40,7 @@ export function listAlerts(
   includesResolved: boolean,
   nowMs: Ms,
 ): ListAlertsResponse {
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   const wanted = alerts.filter(({ state }) => includesResolved || state !== RESOLVED);
   const withSilence = (alert: Alert): Alert =>
     alert.state === RESOLVED

@@ -31,6 +31,7 @@ import { authServerOf, routeKey, routesOf, wildcardOver } from '../../store/rout
 import type { ReadTransaction } from '../../store/types.ts';
 import { isGlobal, replicasOf } from '../../base/tasks/service-config.ts';
 import { isWanted } from '../../base/tasks/task-state.ts';
+import { isScoped, unscoped } from '../../store/unscoped.ts';
 
 /** A page ends with the name that reaches this number. */
 const routesPerPage = 500;
@@ -43,7 +44,7 @@ const isReady = ({ status }: Node): boolean => status?.state === NodeState.READY
 
 export function ingressNodes(tx: ReadTransaction): readonly IngressNode[] {
   const spec = ingressSpecOf(tx);
-  const floating = [...(tx.unscoped ?? tx).list('floatingAddress')].flatMap((address) =>
+  const floating = [...unscoped(tx).list('floatingAddress')].flatMap((address) =>
     holdersOf(tx, address).map(({ id }) => ({ id, address: textOf(address) })),
   );
   const nodes = [...tx.list('node')].map((node) => {
@@ -65,7 +66,7 @@ export function ingressNodes(tx: ReadTransaction): readonly IngressNode[] {
 
 /** The tasks that get requests, with their endpoints on the ingress network. */
 export function readyTasks(tx: ReadTransaction, serviceId: string): readonly [Task, Endpoint][] {
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   return [...tx.tasksOfService(serviceId)].flatMap((task): [Task, Endpoint][] => {
     const ingress = task.networks.find(({ networkId }) => all.get('network', networkId)?.isIngress);
     const endpoint = ingress && endpointOn(ingress.networkId, task, all);
@@ -165,7 +166,7 @@ function matchingRoutes(tx: ReadTransaction, { host, serviceId }: ListRoutesRequ
   );
   const gateway = gatewayRouteOf(tx);
   // Its certificate belongs to no stack, so only callers who see the whole cluster find it.
-  if (gateway && (tx.unscoped === undefined || tx.get('certificate', gateway.host)))
+  if (gateway && (!isScoped(tx) || tx.get('certificate', gateway.host)))
     routes.push({ route: gateway, service: undefined });
   const own = serviceId === '' ? routes : routes.filter(({ service }) => service?.id === serviceId);
   if (host === '') return own;
@@ -184,7 +185,7 @@ export function listRoutes(
     .sort((a, b) => (order(a) < order(b) ? -1 : 1));
   const lastHost = rest[routesPerPage - 1]?.route.host;
   const page = lastHost === undefined ? rest : rest.filter(({ route }) => route.host <= lastHost);
-  const reported = reportedProblems(tx.unscoped ?? tx);
+  const reported = reportedProblems(unscoped(tx));
   const counts = new Map<string, Partial<RouteStatus>>();
   const byAuthServer = new Map<string, RouteStatus['problems']>();
   const routes = page.map(({ route, service }) => {
@@ -194,12 +195,12 @@ export function listRoutes(
     const ofAuth =
       server === undefined
         ? []
-        : byAuthServer.getOrInsertComputed(server, () => authProblems(tx.unscoped ?? tx, server));
+        : byAuthServer.getOrInsertComputed(server, () => authProblems(unscoped(tx), server));
     return RouteStatus.create({
       ...counts.getOrInsertComputed(service?.id ?? '', () => taskCounts(tx, service)),
       route: withoutSecrets(route),
       certificate: isPlainHttp ? undefined : certificateStatus(tx, host, nowMs),
-      dns: dnsEntryOf(tx.unscoped ?? tx, host, service?.spec?.labels[stackLabel] ?? ''),
+      dns: dnsEntryOf(unscoped(tx), host, service?.spec?.labels[stackLabel] ?? ''),
       problems: [...ofAuth, ...subjects.flatMap((one) => reported.get(one) ?? [])].slice(
         0,
         problemsMax,

@@ -6,6 +6,7 @@ import { filesOfSpec } from '../../store/file-keys.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { FileKind } from '../../base/objects/refs.ts';
 import { servicesWithRouteSecret } from '../../ingress/routes.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const namedMax = 5;
 
@@ -54,21 +55,19 @@ export function requireUnusedFile(
         `secret ${name} is in use by the backups of volume ${volume.name}: disable them with` +
           ` 'tsctl volume update --backup-every none ${volume.name}'`,
       );
-  for (const { spec: address } of kind === 'secret'
-    ? (tx.unscoped ?? tx).list('floatingAddress')
-    : [])
+  for (const { spec: address } of kind === 'secret' ? unscoped(tx).list('floatingAddress') : [])
     if (address?.secret.toLowerCase() === name.toLowerCase())
       throw new ClusterError(
         'FAILED_PRECONDITION',
         `secret ${name} is in use by the floating address ${address.address}: remove that first`,
       );
-  for (const { spec: zone } of kind === 'secret' ? (tx.unscoped ?? tx).list('dnsZone') : [])
+  for (const { spec: zone } of kind === 'secret' ? unscoped(tx).list('dnsZone') : [])
     if (zone?.secret.toLowerCase() === name.toLowerCase())
       throw new ClusterError(
         'FAILED_PRECONDITION',
         `secret ${name} is in use by DNS zone ${zone.name}: give the zone another secret, or remove it first`,
       );
-  for (const routed of kind === 'secret' ? servicesWithRouteSecret(tx.unscoped ?? tx, name) : [])
+  for (const routed of kind === 'secret' ? servicesWithRouteSecret(unscoped(tx), name) : [])
     throw new ClusterError(
       'FAILED_PRECONDITION',
       `secret ${name} is in use by a route of service ${tx.get('service', routed.id)?.spec?.name ?? hiddenName}:` +

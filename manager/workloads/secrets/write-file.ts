@@ -13,6 +13,7 @@ import { servicesWithRouteSecret } from '../../ingress/routes.ts';
 import { isSame } from '../../base/tasks/task-comparer.ts';
 import { kindLabel } from '#spec/namespace';
 import { hasFinished } from '../../leader/orchestrator/run-once.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** Secrets and configs have the same fields. */
 export type File = Secret & Config;
@@ -122,7 +123,7 @@ export function rotateFile(
     );
   checkedFile(kind, current.spec, data);
   const name = current.spec?.name ?? '';
-  for (const { spec } of kind === 'secret' ? servicesWithRouteSecret(tx.unscoped ?? tx, name) : [])
+  for (const { spec } of kind === 'secret' ? servicesWithRouteSecret(unscoped(tx), name) : [])
     if (spec?.routes.some((route) => route.basicAuthSecret === name)) requirePasswords(name, data);
   return replaceFile(tx, kind, current, { id: newId(random), spec: current.spec, data });
 }

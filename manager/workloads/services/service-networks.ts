@@ -17,6 +17,7 @@ import { findNetwork, findService } from '../../base/objects/refs.ts';
 import { requireNotGatewayPort } from '../networks/gateway-port.ts';
 import { subnetsOf } from '../networks/write-network.ts';
 import { requireRoutes } from './service-routes.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const idPattern = /^[0-9a-z]{25}$/;
 
@@ -51,7 +52,7 @@ export function resolveNetworks(tx: ReadTransaction, spec: ServiceSpec): Service
     // A service's own tasks are always allowed.
     if (ref === spec.name) return [];
     // The spec a client read may contain the id of a removed service, or of one that is hidden from the client.
-    if (idPattern.test(ref)) return (tx.unscoped ?? tx).get('service', ref)?.id ?? [];
+    if (idPattern.test(ref)) return unscoped(tx).get('service', ref)?.id ?? [];
     return findService(tx, ref).id;
   });
   return {
@@ -81,7 +82,7 @@ export function requireNoServiceConflict(tx: ReadTransaction, id: string, spec: 
   for (const port of spec.endpoint?.ports ?? [])
     if (port.publishedPort !== 0) requirePortFree(tx, id, port);
   requireRoutes(tx, id, spec);
-  for (const feature of features) requireNewNodes(tx.unscoped ?? tx, id, spec, feature);
+  for (const feature of features) requireNewNodes(unscoped(tx), id, spec, feature);
 }
 
 /** What needs agents of a version on all networks of a service. */

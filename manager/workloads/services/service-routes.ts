@@ -25,6 +25,7 @@ import { isSame } from '../../base/tasks/task-comparer.ts';
 import { updateStateOf } from '../../base/tasks/update-state.ts';
 import { guardsOf } from './lost-guards.ts';
 import { withSpec } from './next-service.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const field = 'spec.routes';
 
@@ -86,7 +87,7 @@ function unreachable(spec: ServiceSpec | undefined): string | undefined {
 
 /** The ports at which routes ask the service with this name; ascending. */
 function askedPorts(tx: ReadTransaction, name: string): readonly number[] {
-  const askers = [...(tx.unscoped ?? tx).byIndex('service', 'route', routeKeys.asks(name))];
+  const askers = [...unscoped(tx).byIndex('service', 'route', routeKeys.asks(name))];
   const servers = askers.flatMap(routesOf).flatMap((route) => authServerOf(route) ?? []);
   const ports = servers.flatMap((one) => (one.name === name ? one.port : []));
   return [...new Set(ports)].sort((a, b) => a - b);
@@ -98,7 +99,7 @@ function requireRoute(tx: ReadTransaction, id: string, spec: ServiceSpec, route:
   if (conflict !== undefined)
     throw new ClusterError('FAILED_PRECONDITION', `${at}: ${conflict}`, { details: { field } });
   for (const name of secretsOfRoute(route)) {
-    const { data } = findFile(tx.unscoped ?? tx, 'secret', name);
+    const { data } = findFile(unscoped(tx), 'secret', name);
     if (name === route.basicAuthSecret) requirePasswords(name, data);
   }
   const server = authServerOf(route)?.name;

@@ -14,6 +14,7 @@ import {
   stateOf,
 } from '../../base/tasks/task-state.ts';
 import { countTasks } from './service-counts.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const withoutSpec = (task: Task | undefined): Task | undefined =>
   task && { ...task, spec: undefined, labels: {}, volumes: [] };
@@ -28,7 +29,7 @@ export async function summariseService(
   const counts = { running, desired, completed, pending: 0, outdated: 0, failed: 0, lost: 0 };
   const isDown = (id: string): boolean => image.get('node', id)?.status?.state === NodeState.DOWN;
   // Redacted specs look the same if only their values differ.
-  const all = image.unscoped ?? image;
+  const all = unscoped(image);
   const comparer = new TaskComparer(all.get('service', service.id) ?? service, (id) =>
     all.get('node', id),
   );

@@ -25,6 +25,7 @@ import { leftServices, stackRevisions } from './stack-revisions.ts';
 import { keyLabel, policies, policyLabel } from '#spec/namespace';
 import { isHandMadeNamespace, isKept, networksOfNamespaces } from './namespaces.ts';
 import { servicesWithRouteSecret } from '../../ingress/routes.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 /** Maximum objects changed in one transaction, */
 const changesPerStep = 500;
@@ -243,7 +244,7 @@ const isOutliving = (service: Service, stack: string): boolean =>
 
 /** Whether a clone of it has yet to get its data. */
 const isBeingCloned = (tx: ReadTransaction, { id }: Volume): boolean =>
-  [...(tx.unscoped ?? tx).list('volume')].some(
+  [...unscoped(tx).list('volume')].some(
     ({ operation, isRemoving }) =>
       !isRemoving && operation?.kind === VolumeOperationKind.CLONE && operation.sourceId === id,
   );

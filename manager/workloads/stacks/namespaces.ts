@@ -26,6 +26,7 @@ import { checkedNetworkSpec } from '#spec/validation';
 import { createNetwork } from '../networks/write-network.ts';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { stackRevisions } from './stack-revisions.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 export const isKept = ({
   spec,
@@ -84,7 +85,7 @@ export function requireOwnNames(
   const namesOf = (spec: ServiceSpec | undefined): readonly string[] =>
     spec?.endpoint?.dnsNames.map((one) => one.name) ?? [];
   const own = new Set(services.flatMap(namesOf));
-  for (const { id, spec, isRemoving } of (tx.unscoped ?? tx).byIndex(
+  for (const { id, spec, isRemoving } of unscoped(tx).byIndex(
     'service',
     'network',
     network.id,

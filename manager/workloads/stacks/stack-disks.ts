@@ -12,6 +12,7 @@ import { pendingBytesIn } from '../../base/tasks/volume-location.ts';
 import { nameOf } from '../../volumes/data-requests.ts';
 import { diskObstacle, missingDisk } from '../../volumes/plan-operation.ts';
 import { findStackRevision } from './stack-revisions.ts';
+import { unscoped } from '../../store/unscoped.ts';
 
 const { MIRROR } = VolumeOperationKind;
 
@@ -131,10 +132,10 @@ export function startDiskChanges(tx: WriteTransaction, spec: StackSpec): readonl
     ({ volume }) => volume.operation === undefined && !isOutOfReach(tx, volume),
   );
   if (changes.length === 0) return [];
-  const pendingBytes = pendingBytesIn((tx.unscoped ?? tx).list('volume'));
+  const pendingBytes = pendingBytesIn(unscoped(tx).list('volume'));
   const needed = new Map<string, number>();
   for (const { volume, disk } of changes) {
-    const node = (tx.unscoped ?? tx).get('node', volume.nodeId);
+    const node = unscoped(tx).get('node', volume.nodeId);
     if (node === undefined) continue;
     const othersBytes = needed.get(node.id) ?? pendingBytes(node);
     const neededBytes = othersBytes + disk.sizeBytes - (volume.disk?.sizeBytes ?? 0);

@@ -20,6 +20,7 @@ import { SimulatedCluster } from '../simulate/index.ts';
 import type { SimulatedState } from '../simulate/index.ts';
 import { plannedObjects } from './planned-objects.ts';
 import type { States } from './planned-objects.ts';
+import { unscoped } from '../../../store/unscoped.ts';
 
 /** Maximum tasks in one answer; the others are only counted. */
 const tasksMax = 1_000;
@@ -76,8 +77,8 @@ export async function planChanges(
   options: PlanOptions,
 ): Promise<PlannedEffects> {
   // The outcome depends on all stacks; the plan names only the services that the caller may see.
-  const before = states.before.unscoped ?? states.before;
-  const after = states.after.unscoped ?? states.after;
+  const before = unscoped(states.before);
+  const after = unscoped(states.after);
   const isShown = (name: string): boolean =>
     after === states.after ||
     (states.after.serviceByName(name) ?? states.before.serviceByName(name)) !== undefined;

@@ -8,6 +8,7 @@ import { checkedNetworkSpec } from '#spec/validation';
 import { findNetwork } from '../../../base/objects/refs.ts';
 import { createNetwork } from '../../networks/write-network.ts';
 import type { ReadTransaction, WriteTransaction } from '../../../store/types.ts';
+import { unscoped } from '../../../store/unscoped.ts';
 
 /** Without services, a namespace has no network. */
 function isInUse(tx: ReadTransaction, namespace: string): boolean {
@@ -26,7 +27,7 @@ export function createNamespace(
 ): readonly StackChange[] {
   const [original] = namespaces;
   if (original === undefined) return [];
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   if (namespaces.includes(namespace) || isInUse(all, namespace))
     throw new ClusterError(
       'ALREADY_EXISTS',

@@ -30,6 +30,7 @@ import { groupCopies } from './group-copies.ts';
 import { planClone } from './plan-clone.ts';
 import type { ClonePlan } from './plan-clone.ts';
 import { rewriteForClone, withHosts } from './rewrite-spec.ts';
+import { unscoped } from '../../../store/unscoped.ts';
 
 export interface CloneSurroundings extends Surroundings {
   /** Throws unless the caller may read the volume's data. */
@@ -63,7 +64,7 @@ function requireFreeName(tx: ReadTransaction, name: string): void {
 
 /** Stacks may share a host, and a slot takes over the volume that has its name; a clone does neither. */
 function requireNothingTaken(tx: ReadTransaction, plan: ClonePlan, spec: StackSpec): void {
-  const all = tx.unscoped ?? tx;
+  const all = unscoped(tx);
   const before = plan.spec.services.flatMap(({ routes }) => routes);
   spec.services
     .flatMap(({ routes }) => routes)
