@@ -2,7 +2,7 @@
 import { ClusterError, hasCode } from '#lib';
 import { ControlService, Role } from '#proto';
 import type { CreateServiceResponse, ServiceSpec } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import type { Connection } from './connection.ts';
 
 export interface OneOffJob {
@@ -34,7 +34,7 @@ export async function createOneOffJob(
 ): Promise<CreateServiceResponse> {
   const patterns = await deployedPatterns(connection);
   if (patterns.length === 0) return connection.call(ControlService.createService, { spec, like });
-  const own = spec.labels[stackLabel] || stackAmong(patterns);
+  const own = stackOf(spec) || stackAmong(patterns);
   const name = spec.name || (nameIn?.(own) ?? '');
   const labels = { ...spec.labels, [stackLabel]: own };
   return connection.call(ControlService.createService, { spec: { ...spec, name, labels }, like });
@@ -51,7 +51,7 @@ export async function followOneOffJob<T>(
   } catch (error) {
     const mayBeRole = hasCode(error, 'NOT_FOUND') || hasCode(error, 'PERMISSION_DENIED');
     if (!mayBeRole || connection.target.login === undefined) throw error;
-    const question = { verb: 'create', resource: 'service', stack: job?.labels[stackLabel] ?? '' };
+    const question = { verb: 'create', resource: 'service', stack: stackOf(job) };
     const answer = await connection.call(ControlService.canI, question).catch(() => undefined);
     if (answer?.permissions[0]?.isAllowed !== false) throw error;
     throw new ClusterError(

@@ -58,7 +58,6 @@ export { rebalance } from './rebalancing/rebalance.ts';
 export type { Move, RebalanceOptions, RebalancePlan } from './rebalancing/rebalance.ts';
 export { shellQuote } from './explanation/remedy.ts';
 export { kindIdOf } from './view/task-kind.ts';
-export { stackLabel } from '#spec/stack-label';
 export { rank } from './scoring/rank.ts';
 export type { RankedNode } from './scoring/rank.ts';
 export { defaultScoring, strategies } from './scoring/scores.ts';

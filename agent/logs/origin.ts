@@ -1,12 +1,12 @@
 import { LogOrigin } from '#proto';
 import type { Task } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackOf } from '#spec/stack-label';
 
 export function originOf(task: Task): LogOrigin {
   return LogOrigin.create({
     serviceId: task.serviceId,
     serviceName: task.serviceName,
-    stack: task.labels[stackLabel] ?? '',
+    stack: stackOf(task),
     slot: task.slot,
     hasSeveralContainers: (task.spec?.containers.length ?? 1) > 1,
   });

@@ -7,7 +7,7 @@ import { listTasks } from '#client/lists';
 import { lastOutput } from '#client/logs/last-output';
 import { createOneOffJob, followOneOffJob } from '#client/one-off-job';
 import { awaitRemoval } from '#client/progress/removal';
-import { stackLabel } from '#spec/stack-label';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import type { Cli } from '../cli.ts';
 import { followService } from '../service/progress/follow.ts';
 
@@ -40,7 +40,7 @@ export async function runJob(
   await removeJob(cli, connection, name);
   const { service } = await createOneOffJob(connection, {
     spec: withoutStackLabel(spec),
-    stackAmong: () => spec.labels[stackLabel] ?? '',
+    stackAmong: () => stackOf(spec),
   });
   const id = service?.id ?? '';
   let problem = '';

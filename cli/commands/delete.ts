@@ -4,7 +4,7 @@ import type { SecretSpec, ServiceSpec, StackSpec } from '#proto';
 import { startDeployment } from '#client/stack/deploy-stack';
 import { unlessMissing } from '#client/stack/deployed-stack';
 import { nameLabel } from '#spec/namespace';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack } from '#spec/stack-label';
 import { warner } from '../cli.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandModule } from '../command.ts';
@@ -58,7 +58,7 @@ const partsOf = <T extends Pick<SecretSpec, 'name' | 'labels'>>(
   parts: readonly T[],
 ): readonly T[] =>
   parts.filter(
-    ({ labels }) => labels[stackLabel] === stack && `${kind}/${labels[nameLabel]}` in given,
+    ({ labels }) => isInStack({ labels }, stack) && `${kind}/${labels[nameLabel]}` in given,
   );
 
 /** Tasks would keep a file for as long as they run, so that it would seem deleted without being so. */

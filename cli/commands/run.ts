@@ -15,7 +15,7 @@ import { addServiceFlags } from '../service/service-flags.ts';
 import { awaitRemoval } from '#client/progress/removal';
 import { withTimeout } from '#client/timeout';
 import { createOneOffJob, followOneOffJob } from '#client/one-off-job';
-import { stackLabel } from '#spec/stack-label';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import { specFromFlags } from '../service/flag-spec.ts';
 import { containerOf, editContainer } from '#spec/service/edit';
 import { modelTask, oneOffSpec } from '#spec/service/one-off-spec';
@@ -121,7 +121,7 @@ async function findLike(
       'NOT_FOUND',
       `service ${name} has no replica ${slot}: see 'tsctl service ps ${name}'`,
     );
-  const stack = service.spec?.labels[stackLabel] ?? '';
+  const stack = stackOf(service.spec);
   const spec = oneOffSpec(service, task ?? { slot: 1, nodeId: '' }, '--like');
   return { id: service.id, stack, spec };
 }

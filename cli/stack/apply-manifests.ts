@@ -14,7 +14,7 @@ import type { Manifest } from '#spec/kubernetes/index';
 import { keepingData, withPolicies } from '#spec/kubernetes/policies';
 import { limits } from '#spec/limits';
 import { appliedLabel, keyLabel, kindLabel, nameLabel } from '#spec/namespace';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack } from '#spec/stack-label';
 import type { ReleaseState } from '#spec/chart/kubernetes-release';
 import { withHooks } from '#spec/chart/release-hooks';
 import { warner } from '../cli.ts';
@@ -74,7 +74,7 @@ function remainderOf(title: string, value: unknown, stack: string, state: Releas
   const { secrets, configs, volumes } = state.existing;
   const parts = { Secret: secrets, ConfigMap: configs, PersistentVolumeClaim: volumes }[kind]
     ?.map(({ labels }) => labels)
-    .filter((labels) => labels[stackLabel] === stack && labels[nameLabel] === name);
+    .filter((labels) => isInStack({ labels }, stack) && labels[nameLabel] === name);
   if (parts === undefined) return value;
   if (kind === 'PersistentVolumeClaim') return parts.length > 0 ? value : undefined;
   const object = value as Readonly<Record<string, object | null>>;

@@ -4,7 +4,7 @@ import type { Connection } from '#client/connection';
 import { listServices } from '#client/lists';
 import { awaitRemoval } from '#client/progress/removal';
 import { unlessMissing } from '#client/stack/deployed-stack';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack } from '#spec/stack-label';
 import type { Cli } from '../cli.ts';
 import { timeoutOf, untilRemoved } from '../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../service/progress/wait-flags.ts';
@@ -19,7 +19,7 @@ export async function removeServices(
 ): Promise<void> {
   const names = new Set(specs.map(({ name }) => name));
   const ids = (await listServices(connection)).services
-    .filter(({ spec }) => spec?.labels[stackLabel] === stack && names.has(spec.name))
+    .filter(({ spec }) => isInStack(spec, stack) && names.has(spec.name))
     .map(({ id }) => id);
   for (const ref of ids)
     await unlessMissing(connection.call(ControlService.removeService, { ref }));

@@ -9,7 +9,7 @@ import type { Ms } from '#lib';
 import { ControlService, coarseUsage, fineUsage, reservationsOf } from '#proto';
 import type { Resources, Service, ServiceSpec } from '#proto';
 import { kindLabel } from '#spec/namespace';
-import { stackLabel } from '#spec/stack-label';
+import { stackOf } from '#spec/stack-label';
 import type { Cli } from '../cli.ts';
 import type { GlobalOptions } from '../flags/global-flags.ts';
 import { printList } from '../output/list.ts';
@@ -76,7 +76,7 @@ function notesOf({ spec, observed, proposed }: Advice): readonly string[] {
     notes.push('It scales by a percentage of its reservation: a new one changes the replicas.');
   if (kindLabel in spec.labels)
     notes.push('Also set resources in its manifest, or the next deployment undoes this.');
-  else if (spec.labels[stackLabel] !== undefined)
+  else if (stackOf(spec) !== '')
     notes.push('Also set deploy.resources in its stack, or the next deployment undoes this.');
   return notes;
 }

@@ -4,7 +4,7 @@ import type { ServiceSpec } from '#proto';
 import type { DeployedProxies } from '#spec/compose/convert/context';
 import { convertedLabel, isOwnProxy } from '#spec/compose/traefik/convert';
 import { hasRouter } from '#spec/compose/traefik/labels';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack } from '#spec/stack-label';
 import type { Connection } from '../connection.ts';
 import { listServices } from '../lists.ts';
 import { routesVersion } from '../route-support.ts';
@@ -25,7 +25,7 @@ export async function readDeployedProxies(
     listServices(connection),
   ]);
   const specs = services.flatMap(({ spec, isRemoving }) => (isRemoving ? [] : (spec ?? [])));
-  const isOwn = ({ labels }: ServiceSpec): boolean => labels[stackLabel] === ref;
+  const isOwn = ({ labels }: ServiceSpec): boolean => isInStack({ labels }, ref);
   const unmarked = specs.filter(isOwn).some(hasLabels) ? 'left' : undefined;
   return {
     supportsRoutes: (cluster?.storeVersion ?? 0) >= routesVersion,

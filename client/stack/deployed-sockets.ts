@@ -1,7 +1,7 @@
 /** Reads what decides which socket a stack's mounts of /var/run/docker.sock become. */
 import { ControlService, Role } from '#proto';
 import type { DeployedSockets } from '#spec/compose/convert/context';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack } from '#spec/stack-label';
 import type { Connection } from '../connection.ts';
 import { listServices } from '../lists.ts';
 
@@ -22,7 +22,7 @@ export async function readDeployedSockets(
     isSupported: true,
     isAdmin: grants.some(({ role }) => role === Role.ADMIN),
     services: services.flatMap(({ spec, isRemoving }) =>
-      !isRemoving && spec?.labels[stackLabel] === stack ? spec : [],
+      !isRemoving && isInStack(spec, stack) ? spec : [],
     ),
   };
 }

@@ -5,7 +5,7 @@ import type { ServiceSpec, StackSpec } from '#proto';
 import type { Connection } from '../connection.ts';
 import { listNodes, listServices, listTasks, listVolumes, nameOf } from '../lists.ts';
 import { pathLabel, pathTypeLabel } from '#spec/compose/convert/bind-names';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack } from '#spec/stack-label';
 import type { DeployedStack, DeployedVolume } from '#spec/compose/convert/context';
 
 /** `hasBinds`: whether it mounts paths of this machine; if not, volumes and mounts are not read. */
@@ -51,7 +51,7 @@ async function mountedBy(
     listNodes(connection),
   ]);
   const ofCluster = volumes
-    .filter(({ spec, isRemoving }) => !isRemoving && spec?.labels[stackLabel] === stack)
+    .filter(({ spec, isRemoving }) => !isRemoving && isInStack(spec, stack))
     .map(
       (volume): DeployedVolume => ({
         name: nameOf(volume),
@@ -65,7 +65,7 @@ async function mountedBy(
     .filter((name) => name.startsWith(`${stack}_`))
     .map((name) => ({ name, path: undefined, isFile: false, isPerNode: true, isUsed: true }));
   return {
-    services: services.flatMap(({ spec }) => (spec?.labels[stackLabel] === stack ? [spec] : [])),
+    services: services.flatMap(({ spec }) => (isInStack(spec, stack) ? [spec] : [])),
     volumes: [...ofCluster, ...ofNodes],
   };
 }

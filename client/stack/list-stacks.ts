@@ -2,7 +2,7 @@ import { ControlService, Stack } from '#proto';
 import type { Connection } from '../connection.ts';
 import { listServices } from '../lists.ts';
 import type { ListedServices } from '../lists.ts';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack, stackOf } from '#spec/stack-label';
 
 export interface ListedStack {
   readonly stack: Stack;
@@ -31,7 +31,7 @@ export async function listAllStacks(connection: Connection): Promise<readonly Li
   const { services } = await listServices(connection);
   const known = new Set(['', ...stored.map(({ stack }) => stack.name)]);
   const kept = services.filter(({ isRemoving }) => !isRemoving);
-  const others = [...Map.groupBy(kept, ({ spec }) => spec?.labels[stackLabel] ?? '')]
+  const others = [...Map.groupBy(kept, ({ spec }) => stackOf(spec))]
     .filter(([name]) => !known.has(name))
     .map(([name, own]) => ({ stack: Stack.create({ name }), services: own.length }));
   return [...stored, ...others].sort(byName);
@@ -40,7 +40,7 @@ export async function listAllStacks(connection: Connection): Promise<readonly Li
 /** A stack's services, including those no longer in its latest files. NOT_FOUND if there is no such stack. */
 export async function servicesOf(connection: Connection, name: string): Promise<ListedServices> {
   const { services, counts } = await listServices(connection);
-  const own = services.filter(({ spec }) => spec?.labels[stackLabel] === name);
+  const own = services.filter(({ spec }) => isInStack(spec, name));
   if (own.length === 0) await connection.call(ControlService.getStack, { ref: name });
   return { services: own, counts };
 }

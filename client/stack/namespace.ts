@@ -4,7 +4,7 @@ import { ControlService, StackSecret } from '#proto';
 import type { SecretSpec } from '#proto';
 import type { ReleaseState } from '#spec/chart/kubernetes-release';
 import { appliedLabel, namespaceLabel, namespaceNetwork } from '#spec/namespace';
-import { stackLabel } from '#spec/stack-label';
+import { isInStack, stackLabel } from '#spec/stack-label';
 import type { Connection } from '../connection.ts';
 import { listFiles, listNetworks, listServices, listVolumes } from '../lists.ts';
 import { unlessMissing } from './deployed-stack.ts';
@@ -45,7 +45,7 @@ export async function readNamespace(
   /** Any deployer chooses the names in their stack, but the managers check the label of a namespace. */
   const isOffered = ({ labels }: Pick<SecretSpec, 'labels'>): boolean =>
     !(appliedLabel in labels) &&
-    (labels[stackLabel] === stack ||
+    (isInStack({ labels }, stack) ||
       (labels[namespaceLabel] ?? labels[stackLabel] ?? namespace) === namespace);
   const [own, secrets, configs, volumes, { services }, networks] = await Promise.all([
     readSecrets(connection, place),
@@ -56,7 +56,7 @@ export async function readNamespace(
     listNetworks(connection),
   ]);
   const read: StackSecret[] = [];
-  const ownConfigs = configs.filter(({ spec }) => spec?.labels[stackLabel] === stack);
+  const ownConfigs = configs.filter(({ spec }) => isInStack(spec, stack));
   await mapBounded(ownConfigs, callsMax, async ({ id }) => {
     const { config } = await connection.call(ControlService.getConfig, { ref: id });
     read.push(StackSecret.create({ spec: config?.spec, data: config?.data ?? new Uint8Array(0) }));
@@ -65,7 +65,7 @@ export async function readNamespace(
     secrets: own,
     configs: read,
     existing: {
-      services: services.filter((one) => !one.isRemoving && one.spec?.labels[stackLabel] === stack),
+      services: services.filter((one) => !one.isRemoving && isInStack(one.spec, stack)),
       namespaces: networks.flatMap(({ spec }) =>
         spec?.name === namespaceNetwork(spec?.namespace ?? '') ? spec.namespace : [],
       ),

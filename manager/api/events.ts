@@ -1,8 +1,8 @@
 import { ClusterError } from '#lib';
 import { EventGap, ListEventsResponse, Role } from '#proto';
 import type { RecordedEvent } from '#proto';
-import { stackLabel } from '#scheduler';
 import { eventTypes } from '#spec/events/describe';
+import { stackOf } from '#spec/stack-label';
 import { readEventPage } from '../monitoring/history/index.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import type { ControlHandlers, ControlOptions } from './options.ts';
@@ -21,7 +21,7 @@ function shownEvent(
   if (event.type === 'node') return event;
   // The past of a service moves with it to another stack, like its revisions.
   const spec = tx.get('service', event.serviceId)?.spec;
-  const stack = spec === undefined ? event.stack : (spec.labels[stackLabel] ?? '');
+  const stack = spec === undefined ? event.stack : stackOf(spec);
   if (!scope.includes(stack)) return undefined;
   if (event.type !== 'task') return { ...event, stack };
   // Until a node has the task, its error says why it cannot be scheduled.

@@ -3,7 +3,7 @@ import type { Ms } from '#lib';
 import { AutoscaleSpec, HealthState, TaskState, UpdateState, reservationsOf } from '#proto';
 import { mountText, replicasOf } from '#proto';
 import type { Service, Task } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { ServiceDemand } from '../ingress/demand.ts';
 import { contestedMountOf } from '../workloads/services/service-autoscale.ts';
 import { isInProgress } from '../workloads/stacks/deployment-outcome.ts';
@@ -103,7 +103,7 @@ function changeOf(
   if (isUpdating(service) || isAboutToStart) return 'an update is in progress';
   if (isUpdatePaused(service)) return 'its update is paused';
   if (isWaiting(service)) return 'it waits for other services';
-  const stack = tx.byName('stack', service.spec?.labels[stackLabel] ?? '');
+  const stack = tx.byName('stack', stackOf(service.spec));
   return stack !== undefined && isInProgress(stack) ? 'its stack is being deployed' : undefined;
 }
 

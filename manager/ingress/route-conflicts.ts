@@ -4,13 +4,11 @@
  */
 import { ClusterError } from '#lib';
 import type { Route, Service, ServiceSpec } from '#proto';
-import { matchesStack, stackLabel } from '#spec/stack-label';
+import { matchesStack, stackOf } from '#spec/stack-label';
 import { routeKey, routeKeys, routesOf, wildcardOver } from '../store/route-keys.ts';
 import type { ReadTransaction } from '../store/types.ts';
 import { ingressSpecOf, routedServices, servicesAt } from './routes.ts';
 import { unscoped } from '../store/unscoped.ts';
-
-const stackOf = (spec: ServiceSpec | undefined): string => spec?.labels[stackLabel] ?? '';
 
 /** The services with routes that match some of the same names as `host`, and the host of those routes. */
 function* overlapping(tx: ReadTransaction, host: string): Generator<readonly [Service, string]> {

@@ -25,7 +25,7 @@ import {
   Volume,
 } from '#proto';
 import type { MessageCodec } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import { firingSubjectOf, silenceKeyOf } from './alert-keys.ts';
 import { filesOfService, filesOfTask } from './file-keys.ts';
 import type { KeysOf } from './index-tree.ts';
@@ -94,7 +94,7 @@ export const tables = {
           .map(({ service }) => service.toLowerCase()),
       state: ({ dependencyStatus }) =>
         (dependencyStatus?.waitingFor.length ?? 0) > 0 ? 'waiting' : '',
-      stack: ({ spec }) => spec?.labels[stackLabel] ?? '',
+      stack: ({ spec }) => stackOf(spec),
     },
   }),
   task: table(Task, {

@@ -5,7 +5,7 @@ import { StackState, TaskVolume, Volume, VolumeSpec } from '#proto';
 import { clusterMountsOf, hasSnapshots, isServed, timedSnapshotId } from '#proto';
 import { clusterVolumesOf, mountDisksOf, mountStorageOf } from '#spec/template/task-templates';
 import type { Node, Task, VolumeStorage } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import type { WriteTransaction } from '../store/types.ts';
 import { areSameDigests, isSame } from '../base/tasks/task-comparer.ts';
 import {
@@ -92,7 +92,7 @@ function withMountStorage(volume: Volume, storage: VolumeStorage | undefined): V
 function needsSnapshot(tx: WriteTransaction, task: Task, volume: Volume): boolean {
   const { id, isFresh, spec } = volume;
   if (!hasSnapshots(volume) || isFresh || spec?.storage?.skipsDeploymentSnapshots) return false;
-  const state = tx.byName('stack', spec?.labels[stackLabel] ?? '')?.status?.state;
+  const state = tx.byName('stack', stackOf(spec))?.status?.state;
   if (state === StackState.DEPLOYING || state === StackState.ROLLING_BACK) return false;
   const [last] = [...tx.tasksOfService(task.serviceId)]
     .filter(({ volumes }) => volumes.some(({ volumeId }) => volumeId === id))
@@ -103,12 +103,12 @@ function needsSnapshot(tx: WriteTransaction, task: Task, volume: Volume): boolea
 
 /** A per-replica volume belongs to the stack and is removed with its volumes. One with a fixed name may be shared. */
 function newVolume(name: string, { labels, spec: task }: Task, random: Random): Volume {
-  const stack = labels[stackLabel];
+  const stack = stackOf({ labels });
   const isShared = clusterMountsOf(task).some(({ source }) => source === name);
   const spec = VolumeSpec.create({
     name,
     driver: 'local',
-    labels: stack === undefined || isShared ? {} : { [stackLabel]: stack },
+    labels: stack === '' || isShared ? {} : { [stackLabel]: stack },
   });
   return Volume.create({ id: newId(random), spec, isAutomatic: true });
 }

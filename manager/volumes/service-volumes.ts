@@ -4,7 +4,7 @@ import { MountKind, clusterMountsOf, isServed, replicasMaxOf } from '#proto';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import type { ContainerSpec, Mount, Service, ServiceSpec, TaskSpec, Volume } from '#proto';
 import { invalid } from '#spec/validation';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction } from '../store/types.ts';
 import { slotMounting } from './claims.ts';
 import { clientsOf } from './served-volumes.ts';
@@ -55,7 +55,7 @@ export function ownersOf(
   for (const service of tx.list('service'))
     for (const spec of [service.spec, service.previousSpec])
       if (slotMounting(service, spec, name) !== undefined) services.add(spec?.name ?? service.id);
-  const stack = tx.byName('stack', labels[stackLabel] ?? '')?.name ?? '';
+  const stack = tx.byName('stack', stackOf({ labels }))?.name ?? '';
   return { services: [...services].toSorted(), stack };
 }
 

@@ -8,7 +8,7 @@ import type { ConvertedManifests, Hook, ManifestOptions } from '../kubernetes/in
 import { keepingData, withPolicies } from '../kubernetes/policies.ts';
 import { keyLabel, nameLabel, namespaceLabel, typeLabel } from '../namespace.ts';
 import { plainName } from '../service/settings/setting.ts';
-import { stackLabel } from '../stack-label.ts';
+import { isInStack } from '../stack-label.ts';
 import type { ChartEnvironment, Lookup } from './chart-functions-io.ts';
 import { switchFinder } from './find-switch.ts';
 import type { Renderer } from './find-switch.ts';
@@ -254,7 +254,7 @@ export function kubernetesStack(
     convertChart(renderer.render(renderer.resolved), options, skipsCrds).spec;
   const generated = generatedFiles(converted.spec, state, once, again);
   const kept = new Set([...once, ...generated.kept]);
-  const volumes = state.existing.volumes.filter(({ labels }) => labels[stackLabel] === stack);
+  const volumes = state.existing.volumes.filter(({ labels }) => isInStack({ labels }, stack));
   if (!regeneratesSecrets && (volumes.length > 0 || storesData(spec)))
     requireSamePasswords(generated.lost, stack, nameOf('regenerate-secrets'));
   for (const [name, keys] of keysBySecret(generated.lost))

@@ -23,9 +23,9 @@ import {
   VolumeSpec,
 } from '#proto';
 import type { Caller, Grant, Service } from '#proto';
-import { stackLabel } from '#scheduler';
 import type { ControlHandlers } from '#manager/api/options';
 import { storeVersion } from '#manager/store/stored-versions';
+import { stackLabel } from '#spec/stack-label';
 import { aCaller, aGrant } from './callers.ts';
 import { aCall, aReadyNode, makeTestControl, refusal } from './control.ts';
 import type { TestControl, TestControlOptions } from './control.ts';

@@ -1,7 +1,7 @@
 /** Small facts about the cluster's objects that many views need. */
 import { ProtocolNames, mainContainer } from '#proto';
 import type { Node, PortConfig, Service } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackOf as stackOfSpec } from '#spec/stack-label';
 import { withoutDigest } from './format.ts';
 
 interface WithSpec {
@@ -15,7 +15,7 @@ interface WithSpec {
 export const nameOf = ({ id, spec }: WithSpec): string => spec?.name ?? id;
 
 /** Empty if it belongs to none. */
-export const stackOf = ({ spec }: WithSpec): string => spec?.labels[stackLabel] ?? '';
+export const stackOf = ({ spec }: WithSpec): string => stackOfSpec(spec);
 
 /** `web` for `shop_web`, where the stack is clear from the context. */
 export function shortNameOf(object: WithSpec): string {

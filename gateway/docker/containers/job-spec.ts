@@ -4,7 +4,7 @@ import { EndpointMode, RestartCondition, RestartPolicy, Standalone } from '#prot
 import { EndpointSpec, PortConfig, PublishMode, ResourceRequirements } from '#proto';
 import { SecurityOptions, TaskSpec, terminalLabel } from '#proto';
 import type { ServiceSpec } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import { volumeForm } from '#spec/scalars/volumes';
 import { badRequest, unsupported } from '../http/errors.ts';
 import { isZero, parseWith } from '../http/schema.ts';
@@ -241,12 +241,12 @@ export function jobSpec(name: string, given: CreateBody, common: DockerSpec): Se
       }),
     ),
   };
-  const stack = main.labels[stackLabel];
+  const stack = stackOf(main);
   const { restart, backoffLimit } = restartsOf(host);
   return {
     ...spec,
     name,
-    labels: stack === undefined ? {} : { [stackLabel]: stack },
+    labels: stack === '' ? {} : { [stackLabel]: stack },
     task: {
       ...task,
       containers: [container],

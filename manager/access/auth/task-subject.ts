@@ -2,7 +2,7 @@
 import { ClusterError } from '#lib';
 import { Grant, Role, TaskState, dockerSocketsOf } from '#proto';
 import type { Caller, DockerSocket, Task } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction } from '../../store/types.ts';
 import { adminGrant } from './grants.ts';
 
@@ -28,7 +28,7 @@ export function taskSubject(tx: ReadTransaction, { taskId, nodeId }: TaskCaller)
   const { serviceId, serviceName, slot } = task;
   const service = tx.get('service', serviceId);
   if (service === undefined || service.isRemoving) return undefined;
-  const stack = service.spec?.labels[stackLabel] ?? '';
+  const stack = stackOf(service.spec);
   const grants = dockerSocketsOf(task.spec).flatMap((one) => socketGrant(one, stack) ?? []);
   if (grants.length === 0) return undefined;
   const name = `${serviceName}.${slot || nodeId}.${taskId}`;

@@ -18,6 +18,7 @@ import type {
   VolumeSpec,
 } from '#proto';
 import { namespaceLabel } from '#spec/namespace';
+import { stackOf } from '#spec/stack-label';
 import type { FileKind } from '../../base/objects/refs.ts';
 import { servicesWith } from '../../workloads/secrets/file-users.ts';
 import { withNames } from '../../workloads/stacks/baseline.ts';
@@ -43,7 +44,7 @@ import {
   needsWhenAdded,
   servicesMounting,
 } from './references.ts';
-import { hostRefusal, stackOf } from './rights.ts';
+import { hostRefusal } from './rights.ts';
 import type { Labelled, Rights } from './rights.ts';
 import { sharingLabel } from './sharing.ts';
 

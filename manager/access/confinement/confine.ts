@@ -3,6 +3,7 @@ import type { Clock } from '#lib';
 import { Role } from '#proto';
 import type { Caller, Service, Task, Volume } from '#proto';
 import { stackRegistry } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import { invalidCredential, subjectOf } from '../auth/subject.ts';
 import type { ReportedImages } from '../../images/index.ts';
 import type {
@@ -25,7 +26,7 @@ import type { Change } from './changes.ts';
 import { onNode } from '#spec/catalogue/table';
 import { containersOf, imageOf, stackOfImage } from './images.ts';
 import { passwordNeed, storeNeed } from './references.ts';
-import { Rights, hostRefusal, stackOf } from './rights.ts';
+import { Rights, hostRefusal } from './rights.ts';
 
 /** The checks for what a call does without writing to the store. Each throws PERMISSION_DENIED. */
 export interface Confinement {

@@ -2,10 +2,10 @@
 import { defaultRegistry, registryName } from '#proto';
 import type { ContainerSpec, Service, ServiceSpec } from '#proto';
 import { parseImageReference, stackRegistry } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import { clusterOf } from '../../base/objects/refs.ts';
 import { onStacks } from '#spec/catalogue/table';
 import type { Need } from '#spec/catalogue/table';
-import { stackOf } from './rights.ts';
 import type { Rights } from './rights.ts';
 
 export interface Image {

@@ -2,11 +2,11 @@
 import { ContainerSpec, TaskSpec, clusterMountsOf, replicasMaxOf, reservationsOf } from '#proto';
 import type { Mount, Node, Resources, Service, Volume, VolumeStorage } from '#proto';
 import { limits } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import type { AnyObject, ReadTransaction, TableName, TableTypes } from '../../store/types.ts';
 import { isGlobal } from '../../base/tasks/service-config.ts';
 import { slotMounting } from '../../volumes/claims.ts';
 import { onStacks } from '#spec/catalogue/table';
-import { stackOf } from './rights.ts';
 import type { FieldNeed } from './rights.ts';
 
 /** By what is counted, in the words of the refusal. */

@@ -21,6 +21,7 @@ import type {
 } from '#proto';
 import { satisfiesPlacement } from '#scheduler';
 import { isNodeNetwork, quoted } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import { subnetsOf } from '../../workloads/networks/write-network.ts';
 import { clusterOf } from '../../base/objects/refs.ts';
 import { portKey } from '../../store/network-keys.ts';
@@ -34,7 +35,6 @@ import { usesOf } from '#spec/catalogue/walk';
 import type { Use } from '#spec/catalogue/walk';
 import { containersOf, imageNeed } from './images.ts';
 import { doPatternsOverlap, matchesName, nameNeed, namePattern } from './names.ts';
-import { stackOf } from './rights.ts';
 import type { FieldNeed, Labelled, Rights } from './rights.ts';
 import { isSharedWith, sharingLabel } from './sharing.ts';
 

@@ -2,7 +2,7 @@
 import { ClusterError } from '#lib';
 import { Role, RoleNames } from '#proto';
 import type { DockerSocket, Service } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import { quoted } from '#spec/validation';
 import { covers, roleIn } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
@@ -14,10 +14,6 @@ export interface Labelled {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
 }
-
-/** '' for an object outside stacks. */
-export const stackOf = (spec: Pick<Labelled, 'labels'> | undefined): string =>
-  spec?.labels[stackLabel] ?? '';
 
 export interface FieldNeed extends Need {
   readonly field: string;

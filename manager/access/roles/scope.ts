@@ -2,7 +2,7 @@
 import { ClusterError } from '#lib';
 import { Role, clusterMountsOf, hiddenName } from '#proto';
 import type { Cluster, Config, Grant, Network, Node, Secret, Task, Volume } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import { roleIn } from '../auth/grants.ts';
 import type { Subject } from '../auth/subject.ts';
 import { isSharedWith } from '../confinement/index.ts';
@@ -16,40 +16,8 @@ import type { MethodDefinition } from '../methods.ts';
 import { refusalOf, roles } from './permissions.ts';
 import { withMessages, withoutOutput, withoutValues } from './redaction.ts';
 import type { Rewrite } from './redaction.ts';
-
-/** An object and its table. */
-type Stored = { readonly [T in TableName]: { table: T; object: TableTypes[T] } }[TableName];
-
-const stackIn = (labels: Readonly<Record<string, string>> | undefined): string =>
-  labels?.[stackLabel] ?? '';
-
-/** The stack that an object belongs to; '' = none; undefined for tables whose objects are never part of a stack. */
-export function stackOf(tx: ReadTransaction, name: TableName, any: AnyObject): string | undefined {
-  const { table, object } = { table: name, object: any } as Stored;
-  switch (table) {
-    case 'service':
-    case 'network':
-    case 'secret':
-    case 'config':
-    case 'volume':
-      return stackIn(object.spec?.labels);
-    case 'task':
-      // Tasks keep their labels when their service moves to another stack.
-      return stackIn(tx.get('service', object.serviceId)?.spec?.labels ?? object.labels);
-    case 'revision':
-      return stackIn(tx.get('service', object.serviceId)?.spec?.labels);
-    case 'stack':
-      return object.name;
-    case 'certificate':
-    case 'alert':
-    case 'alertSilence':
-      return object.stack;
-    case 'stackRevision':
-      return tx.get('stack', object.stackId)?.name ?? '';
-    default:
-      return undefined;
-  }
-}
+import { stackOfStored } from '../../base/objects/stored-stack.ts';
+import type { Stored } from '../../base/objects/stored-stack.ts';
 
 export class Scope {
   readonly subject: Subject;
@@ -80,7 +48,7 @@ export class Scope {
 
   /** Called when a lookup has found a hidden object. */
   noteMiss(tx: ReadTransaction, table: TableName, object: AnyObject): void {
-    const stack = stackOf(tx, table, object);
+    const stack = stackOfStored(tx, table, object);
     if (stack !== undefined && this.roleIn(stack) >= Role.VIEWER)
       this.nearMiss = refusalOf(this.subject, this.method, stack);
     else if (table === this.method.resource && this.#isListed(tx, table, object))
@@ -125,7 +93,7 @@ export class Scope {
     const { table, object } = stored;
     if (table === 'cluster') return this.#cluster(object);
     if (table === 'node') return this.includes('') ? object : this.#node(tx, object);
-    const stack = stackOf(tx, table, object);
+    const stack = stackOfStored(tx, table, object);
     if (stack !== undefined && this.includes(stack))
       return this.#forRole(tx, stored, this.roleIn(stack));
     if (table !== 'network' && table !== 'secret' && table !== 'config' && table !== 'volume')
@@ -223,7 +191,7 @@ export class Scope {
   #knows(tx: ReadTransaction, ref: string): boolean {
     const service =
       tx.serviceByName(ref) ?? tx.get('service', tx.get('task', ref)?.serviceId ?? '');
-    return this.roleIn(stackIn(service?.spec?.labels)) >= Role.VIEWER;
+    return this.roleIn(stackOf(service?.spec)) >= Role.VIEWER;
   }
 
   #withoutOthers(tx: ReadTransaction, text: string): string {
@@ -251,7 +219,7 @@ export class Scope {
   #usedKeys(tx: ReadTransaction): ReadonlySet<string> {
     const keys = new Set<string>();
     for (const service of tx.list('service')) {
-      if (!this.includes(stackIn(service.spec?.labels))) continue;
+      if (!this.includes(stackOf(service.spec))) continue;
       for (const id of [...networksOfService(service), ...filesOfService(service)]) keys.add(id);
       for (const { source } of clusterMountsOf(service.spec?.task))
         keys.add(`volume ${source.toLowerCase()}`);

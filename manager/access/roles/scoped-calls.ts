@@ -11,13 +11,13 @@ import type {
 } from '#proto';
 import { imageName } from '#scheduler';
 import { stackRegistry } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import { findService } from '../../base/objects/refs.ts';
 import type { ReadTransaction, Store } from '../../store/types.ts';
 import { isSame } from '../../base/tasks/task-comparer.ts';
 import { methods } from '../methods.ts';
 import { refusalOf, specUpdate } from './permissions.ts';
 import { specWithoutValues, withoutValues } from './redaction.ts';
-import { stackOf } from './scope.ts';
 import type { Scope } from './scope.ts';
 import { withAutoscaleOf } from '../../base/objects/live-count.ts';
 import { unscoped } from '../../store/unscoped.ts';
@@ -41,7 +41,7 @@ function operated(spec: ServiceSpec, wanted: ServiceSpec): ServiceSpec {
  */
 function operatorUpdate(tx: ReadTransaction, scope: Scope, request: UpdateServiceRequest) {
   const current = findService(tx, request.ref);
-  const stack = stackOf(tx, 'service', current) ?? '';
+  const stack = stackOf(current.spec);
   if (scope.roleIn(stack) >= Role.DEPLOYER) return request;
   const { spec: wanted, version, rollback, toRevision = 0, isImageUpdated = false } = request;
   const { spec } = current;
@@ -94,7 +94,7 @@ function shownResult(tx: ReadTransaction, scope: Scope, response: object): objec
   const all = unscoped(tx);
   if (stack !== undefined) return { ...response, stack: scope.shown(all, 'stack', stack) };
   if (service === undefined) return response;
-  const isDeployer = scope.roleIn(stackOf(all, 'service', service) ?? '') >= Role.DEPLOYER;
+  const isDeployer = scope.roleIn(stackOf(service.spec)) >= Role.DEPLOYER;
   const redacted = isDeployer ? service : withoutValues.service(service);
   return { ...response, service: scope.shown(all, 'service', redacted) };
 }

@@ -19,9 +19,9 @@ import type {
 } from '../../store/types.ts';
 import { methods } from '../methods.ts';
 import { missingStackLabel, refusalOf } from './permissions.ts';
-import { stackOf } from './scope.ts';
 import type { Scope } from './scope.ts';
 import { conflictIndexes, standIns } from './stand-ins.ts';
+import { stackOfStored } from '../../base/objects/stored-stack.ts';
 
 class ScopedReads implements ReadTransaction {
   readonly [wholeState]: ReadTransaction;
@@ -122,7 +122,7 @@ class ScopedWrites extends ScopedReads implements WriteTransaction {
   create<T extends TableName>(table: T, object: TableTypes[T]): void {
     const { scope } = this;
     const name = (object as Partial<Service>).spec?.name;
-    const stack = stackOf(this.#tx, table, object);
+    const stack = stackOfStored(this.#tx, table, object);
     const isAsked = table === scope.method.resource && name !== undefined;
     if (isAsked && stack === '' && !scope.includes(''))
       throw missingStackLabel(scope.subject, table, name);
@@ -153,7 +153,7 @@ class ScopedWrites extends ScopedReads implements WriteTransaction {
   }
 
   protected override shown<T extends TableName>(table: T, object: TableTypes[T]) {
-    const isReal = table === 'node' || this.scope.includes(stackOf(this.#tx, table, object));
+    const isReal = table === 'node' || this.scope.includes(stackOfStored(this.#tx, table, object));
     return isReal ? object : super.shown(table, object);
   }
 
@@ -161,7 +161,7 @@ class ScopedWrites extends ScopedReads implements WriteTransaction {
   #requireOwn(table: TableName, object: AnyObject | undefined): void {
     if (object === undefined || table === 'revision' || table === 'stackRevision') return;
     const { scope } = this;
-    const stack = stackOf(this.#tx, table, object);
+    const stack = stackOfStored(this.#tx, table, object);
     if (scope.includes(stack)) return;
     const needed =
       stack === undefined ? ({ ...scope.method, role: 'admin' } as const) : scope.method;

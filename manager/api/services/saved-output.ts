@@ -1,7 +1,7 @@
 /** Adds to a service's logs what the managers have saved of failed tasks whose node cannot answer. */
 import { LogOrigin, NodeState, compileLogFilter } from '#proto';
 import type { LogChunk, LogOptions, TaskOutput } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction } from '../../store/types.ts';
 import type { ControlOptions } from '../options.ts';
 import type { LogScope } from './log-scope.ts';
@@ -31,7 +31,7 @@ function originOf(tx: ReadTransaction, output: TaskOutput): LogOrigin | undefine
   if (tx.get('task', taskId) !== undefined) return undefined;
   const { name = '', labels = {}, task } = tx.get('service', serviceId)?.spec ?? {};
   const hasSeveralContainers = task !== undefined && task.containers.length > 1;
-  const stack = labels[stackLabel] ?? '';
+  const stack = stackOf({ labels });
   return LogOrigin.create({ serviceId, serviceName: name, stack, slot, hasSeveralContainers });
 }
 

@@ -7,6 +7,7 @@ import {
   UpdateStatus,
 } from '#proto';
 import type { Service, TriggerServiceRequest } from '#proto';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction } from '../../store/types.ts';
 import { committed } from '../committed.ts';
 import type { ControlHandlers, ControlOptions } from '../options.ts';
@@ -19,7 +20,6 @@ import {
   resumedStatus,
   triggered,
 } from '../../workloads/services/update-status.ts';
-import { stackLabel } from '#scheduler';
 import { hiddenValuesOf } from '../../workloads/stacks/stack-revisions.ts';
 
 type UpdateHandlers = Pick<ControlHandlers, 'pauseUpdate' | 'resumeUpdate'>;
@@ -89,7 +89,7 @@ export function revisionHandlers({
             imageDigests: revised.imageDigests,
           }),
         );
-        const hiddenValues = hiddenValuesOf(tx, service.spec?.labels[stackLabel]);
+        const hiddenValues = hiddenValuesOf(tx, stackOf(service.spec));
         return ListRevisionsResponse.create({ revisions, hiddenValues });
       });
     },

@@ -19,6 +19,7 @@ import {
   parseSnapshotId,
 } from '#proto';
 import type { CallContext, PlannedChange, RemoveStackRequest, RollbackStackRequest } from '#proto';
+import { stackOf } from '#spec/stack-label';
 import { planChanges, planDifferences } from '../../monitoring/insight/plan/index.ts';
 import type { PlannedEffects } from '../../monitoring/insight/plan/index.ts';
 import { removeListed } from '../../workloads/stacks/index.ts';
@@ -29,7 +30,6 @@ import type { ResolveImages } from '../images/resolve-images.ts';
 import { seal, unseal } from './seal-io.ts';
 import { serviceHandlers } from '../services/services.ts';
 import { stackHandlers } from './stacks.ts';
-import { stackLabel } from '#scheduler';
 import { hiddenValuesOf } from '../../workloads/stacks/stack-revisions.ts';
 import { unscoped } from '../../store/unscoped.ts';
 
@@ -141,7 +141,7 @@ function pinnedToCurrentVersion(
 function hiddenValuesIn(tx: ReadTransaction, { objects }: ChangePlan): readonly string[] {
   const stacks = objects.map(({ type, name }) => {
     const isLabelled = type === 'service' || type === 'volume' || type === 'network';
-    return isLabelled ? tx.byName(type, name)?.spec?.labels[stackLabel] : undefined;
+    return isLabelled ? stackOf(tx.byName(type, name)?.spec) : '';
   });
   return [...new Set(stacks)].flatMap((name) => hiddenValuesOf(tx, name));
 }
@@ -152,8 +152,7 @@ export function planHandlers(
 ): Pick<ControlHandlers, 'planChanges' | 'applyPlan'> {
   const { store, clock, images } = options;
   const secret = (): Uint8Array => {
-    const { keyPem = new Uint8Array(0) } =
-      store.view((tx) => clusterOf(unscoped(tx))).rootCa ?? {};
+    const { keyPem = new Uint8Array(0) } = store.view((tx) => clusterOf(unscoped(tx))).rootCa ?? {};
     assert(keyPem.length > 0, 'the cluster has a root key');
     return keyPem;
   };

@@ -2,8 +2,8 @@
 import { ClusterError, hasCode, shortId } from '#lib';
 import { NodeState, kindLabel, nameLabel } from '#proto';
 import type { Cluster, Config, Network, Node, Secret, Service, Stack, Task, Volume } from '#proto';
-import { stackLabel } from '#scheduler';
 import { quoted } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction, TableName } from '../../store/types.ts';
 import { bySuccession } from '../tasks/slot.ts';
 import { findGuest } from './find-guest.ts';
@@ -83,8 +83,8 @@ function idByPrefix(
 function serviceAdvice(tx: ReadTransaction, ref: string): string | undefined {
   const names: string[] = [];
   for (const { spec } of tx.list('service')) {
-    const stack = spec?.labels[stackLabel];
-    if (stack !== undefined && spec?.name === `${stack}_${ref}`) names.push(spec.name);
+    const stack = stackOf(spec);
+    if (stack !== '' && spec?.name === `${stack}_${ref}`) names.push(spec.name);
   }
   return names.length === 0 ? undefined : `do you mean ${names.slice(0, 3).join(' or ')}?`;
 }

@@ -1,6 +1,6 @@
 /** Services that have no tasks, whatever their spec says. */
 import type { Service } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import { isWaiting } from './dependencies.ts';
 
 /** Whether it runs once, and has already run with its current spec. */
@@ -15,6 +15,6 @@ export function isHalted(service: Service): boolean {
 
 /** For users: why a stopped service has no tasks. */
 export function stoppedNote({ spec }: Service): string {
-  const stack = spec?.labels[stackLabel] ?? '';
+  const stack = stackOf(spec);
   return `stack ${stack} is stopped: the service gets no tasks until 'tsctl stack start ${stack}'`;
 }

@@ -1,7 +1,7 @@
 /** In which order an update replaces a task, and what follows its failure, where the user has left that open. */
 import { FailureAction, StackState, UpdateOrder } from '#proto';
 import type { Service } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction } from '../../store/types.ts';
 import { hostPortsOf, isOrdered, updateConfigOf } from './service-config.ts';
 
@@ -34,6 +34,6 @@ export const isActionAutomatic = (service: Service): boolean =>
 
 /** Whether a deployment or rollback of its stack is in progress, which decides what follows a failure. */
 export function isInDeployment(tx: ReadTransaction, { spec }: Service): boolean {
-  const state = tx.byName('stack', spec?.labels[stackLabel] ?? '')?.status?.state;
+  const state = tx.byName('stack', stackOf(spec))?.status?.state;
   return state === StackState.DEPLOYING || state === StackState.ROLLING_BACK;
 }

@@ -1,7 +1,7 @@
 /** Which names need a certificate, and from whom. */
 import type { AcmeSpec, DnsZone } from '#proto';
-import { stackLabel } from '#scheduler';
 import { isInPrivateDomain } from '#spec/service/private-domains';
+import { stackOf } from '#spec/stack-label';
 import { routesOf } from '../../store/route-keys.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { zoneOf } from '../dns/zones.ts';
@@ -43,7 +43,7 @@ export function wantedNames(tx: ReadTransaction): ReadonlyMap<string, WantedName
   for (const service of routedServices(tx))
     for (const { host, isPlainHttp, certificateSecret: secret } of routesOf(service))
       if (!isPlainHttp && !names.get(host)?.secret)
-        names.set(host, { stack: service.spec?.labels[stackLabel] ?? '', secret });
+        names.set(host, { stack: stackOf(service.spec), secret });
   const gateway = gatewayRouteOf(tx);
   if (gateway !== undefined) names.set(gateway.host, { stack: '', secret: '' });
   return names;

@@ -2,7 +2,7 @@
 import type { Ms } from '#lib';
 import { DnsEntryState, DnsZoneSpec } from '#proto';
 import type { DnsEntry, DnsZone } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import { routesOf, wildcardOver } from '../../store/route-keys.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { gatewayRouteOf } from '../gateway-route.ts';
@@ -33,7 +33,7 @@ export function routedNames(tx: ReadTransaction): ReadonlyMap<string, readonly s
   if (gateway !== undefined) names.set(gateway.host, ['']);
   for (const service of routedServices(tx))
     for (const { host } of routesOf(service))
-      names.getOrInsert(host, []).push(service.spec?.labels[stackLabel] ?? '');
+      names.getOrInsert(host, []).push(stackOf(service.spec));
   return names;
 }
 

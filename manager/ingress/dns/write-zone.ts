@@ -3,8 +3,8 @@ import { ClusterError, newId } from '#lib';
 import type { Ms, Random } from '#lib';
 import { DnsProvider, DnsZone } from '#proto';
 import type { DnsZoneSpec, UpdateDnsZoneRequest } from '#proto';
-import { stackLabel } from '#scheduler';
 import { quoted } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import { requireProviderUrl } from '../../base/hooks/hook.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 import { parseDnsServer } from './wire.ts';
@@ -53,9 +53,9 @@ function checkSecret(tx: ReadTransaction, name: string): void {
       'NOT_FOUND',
       "--secret: no secret has this name: create one with 'tsctl secret create NAME FILE'",
     );
-  const stack = secret.spec?.labels[stackLabel];
+  const stack = stackOf(secret.spec);
   check(
-    stack === undefined,
+    stack === '',
     `secret ${name} belongs to stack ${stack}, whose deployers could read and replace it: use a secret outside stacks`,
   );
 }

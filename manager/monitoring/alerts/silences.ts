@@ -3,8 +3,8 @@ import { ClusterError, newId, shortId } from '#lib';
 import type { Ms, Random } from '#lib';
 import { AlertObject, AlertSilence } from '#proto';
 import type { Alert, CreateAlertSilenceRequest } from '#proto';
-import { stackLabel } from '#scheduler';
 import { quoted, requireDuration, validateName } from '#spec/validation';
+import { stackOf } from '#spec/stack-label';
 import { findNode, findService, findVolume } from '../../base/objects/refs.ts';
 import { silenceKeyOf } from '../../store/alert-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
@@ -64,7 +64,7 @@ function objectMatcher(tx: ReadTransaction, type: string, ref: string): Matcher 
     );
   const { id, spec } = (type === 'service' ? findService : findVolume)(tx, ref);
   const object = AlertObject.create({ type, id, name: spec?.name ?? '' });
-  return { object, stack: spec?.labels[stackLabel] ?? '' };
+  return { object, stack: stackOf(spec) };
 }
 
 function matcherOf(

@@ -2,11 +2,11 @@
 import { Pacer } from '#lib';
 import type { Basics, Counter, Ms } from '#lib';
 import { RecordedEvent, TaskState, WatchEvent, WatchEventKind } from '#proto';
-import { stackLabel } from '#scheduler';
 import { eventTypes, eventsOf } from '#spec/events/describe';
 import type { Commit, Store, StoreEvent } from '../../store/types.ts';
 import type { EventJournal } from './event-journal.ts';
 import { eventsPerMinuteMax } from './limits.ts';
+import { stackOfStored } from '../../base/objects/stored-stack.ts';
 
 /** Changes that wait to be recorded; commits beyond this become a hole. */
 const queuedMax = 500_000;
@@ -30,23 +30,6 @@ function watchEventOf({ kind, table, object, old }: StoreEvent): WatchEvent {
   const wrap = (one: unknown) => ({ kind: table, [table]: one }) as unknown as WatchEvent['object'];
   const previous = kind === 'update' ? WatchEvent.create({ object: wrap(old) }) : undefined;
   return WatchEvent.create({ kind: kinds[kind], object: wrap(object), previous });
-}
-
-function stackOf(store: Store, change: StoreEvent): string {
-  switch (change.table) {
-    case 'task': {
-      const service = store.view((tx) => tx.get('service', change.object.serviceId));
-      return (service?.spec ?? change.object).labels[stackLabel] ?? '';
-    }
-    case 'service':
-    case 'network':
-    case 'secret':
-    case 'config':
-    case 'volume':
-      return change.object.spec?.labels[stackLabel] ?? '';
-    default:
-      return 'stack' in change.object ? change.object.stack : '';
-  }
 }
 
 export class EventRecorder {
@@ -120,8 +103,7 @@ export class EventRecorder {
     if (count >= eventsPerMinuteMax) return undefined;
     const events = eventsOf(watchEventOf(change), atMs);
     this.#counts.set(name, count + events.length);
-    return events.map((event) =>
-      RecordedEvent.create({ ...event, version, stack: stackOf(this.#store, change) }),
-    );
+    const stack = this.#store.view((tx) => stackOfStored(tx, change.table, change.object)) ?? '';
+    return events.map((event) => RecordedEvent.create({ ...event, version, stack }));
   }
 }

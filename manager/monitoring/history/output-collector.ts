@@ -10,9 +10,9 @@ import {
   containerRestartCount,
 } from '#proto';
 import type { Task } from '#proto';
+import { stackOf } from '#spec/stack-label';
 import { printable } from '../../base/agent-requests/index.ts';
 import type { AgentExchange, AgentRequestRouter } from '../../base/agent-requests/index.ts';
-import { stackLabel } from '#scheduler';
 import type { LeaderLoop, LoopDependencies } from '../../base/loops/leader-loops.ts';
 import type { Subscription } from '../../store/types.ts';
 import type { History } from './history.ts';
@@ -111,7 +111,7 @@ export class OutputCollector implements LeaderLoop {
     const own = this.#wanted.get(serviceId) ?? new Set();
     if (own.size >= outputsPerServiceMax || this.#wanted.size >= outputsMax) return;
     const atMs = meta?.updatedAtMs ?? 0;
-    const stack = labels[stackLabel] ?? '';
+    const stack = stackOf({ labels });
     const output = TaskOutput.create({ taskId, serviceId, nodeId, slot, atMs, stack });
     const giveUpAtMs = this.#options.clock.monotonic() + connectWaitMs;
     this.#wanted.set(serviceId, own.add({ output, giveUpAtMs, attempts: 0 }));

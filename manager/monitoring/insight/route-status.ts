@@ -11,8 +11,8 @@ import {
   subjectOf,
 } from '#proto';
 import type { Endpoint, ListRoutesRequest, Node, Route, RouteProbe, Service, Task } from '#proto';
+import { stackOf } from '#spec/stack-label';
 import { holdersOf, textOf } from '../../ingress/addresses/holders.ts';
-import { stackLabel } from '#scheduler';
 import {
   dataPathAddress,
   endpointOn,
@@ -200,7 +200,7 @@ export function listRoutes(
       ...counts.getOrInsertComputed(service?.id ?? '', () => taskCounts(tx, service)),
       route: withoutSecrets(route),
       certificate: isPlainHttp ? undefined : certificateStatus(tx, host, nowMs),
-      dns: dnsEntryOf(unscoped(tx), host, service?.spec?.labels[stackLabel] ?? ''),
+      dns: dnsEntryOf(unscoped(tx), host, stackOf(service?.spec)),
       problems: [...ofAuth, ...subjects.flatMap((one) => reported.get(one) ?? [])].slice(
         0,
         problemsMax,

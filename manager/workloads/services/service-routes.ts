@@ -3,8 +3,8 @@ import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
 import { BackendProtocol, noIngressNodeText, Protocol, UpdateState } from '#proto';
 import type { Route, Service, ServiceSpec } from '#proto';
-import { stackLabel } from '#scheduler';
 import { invalid, isNodeNetwork, quoted } from '#spec/validation';
+import { isInStack, stackOf } from '#spec/stack-label';
 import { requirePasswords } from '../../ingress/passwords.ts';
 import { proxyPortConflict, requireNoProxyPort } from '../../ingress/proxy-ports.ts';
 import { routeConflict } from '../../ingress/route-conflicts.ts';
@@ -39,10 +39,10 @@ export function resolveRoutes(
   before?: ServiceSpec,
 ): ServiceSpec {
   if (spec.routes.length === 0) return spec;
-  const stack = spec.labels[stackLabel];
+  const stack = stackOf(spec);
   const inStack = (table: 'secret' | 'service', name: string): string | undefined => {
     const found = tx.byName(table, `${stack}_${name}`)?.spec;
-    return stack !== undefined && found?.labels[stackLabel] === stack ? found.name : undefined;
+    return isInStack(found, stack) ? found.name : undefined;
   };
   // These may be hidden from a caller who only scales the service.
   const known = new Set(['', ...(before?.routes ?? []).flatMap(secretsOfRoute)]);

@@ -3,8 +3,8 @@ import { ClusterError, assert } from '#lib';
 import type { Ms } from '#lib';
 import { DependencyStatus, Service, ServiceSpec, isStandalone, isUnstartedContainer } from '#proto';
 import type { ContainerSpec, FileReference, ImageDigest, TaskSpec, UpdateStatus } from '#proto';
-import { stackLabel } from '#scheduler';
 import { requireDistinctTargets } from '#spec/validation';
+import { stackLabel, stackOf } from '#spec/stack-label';
 import { findFile } from '../../base/objects/refs.ts';
 import type { FileKind } from '../../base/objects/refs.ts';
 import { reviseService } from '../../base/objects/revisions.ts';
@@ -123,7 +123,7 @@ export function specAfter(tx: ReadTransaction, current: Service, given: ServiceS
       `renaming services is not supported: ${old.name} cannot become ${spec.name.slice(0, 63)};` +
         ' create a new service and remove the old one',
     );
-  if (current.isStopped && spec.labels[stackLabel] !== old.labels[stackLabel])
+  if (current.isStopped && stackOf(spec) !== stackOf(old))
     throw new ClusterError(
       'FAILED_PRECONDITION',
       `the label ${stackLabel} cannot be changed, because ${stoppedNote(current)}`,

@@ -12,9 +12,9 @@ import type {
   UpdateStatus,
   VolumeSpec,
 } from '#proto';
-import { stackLabel } from '#scheduler';
 import { withoutResets } from '#spec/volume-storage';
 import { within } from '#spec/validation';
+import { isInStack, stackLabel, stackOf } from '#spec/stack-label';
 import { isTaskChanged, keepCredentials } from '../services/normalise-spec.ts';
 import { redactServiceSpec } from '../../base/objects/redact.ts';
 import type { FileKind } from '../../base/objects/refs.ts';
@@ -137,7 +137,7 @@ class StackWriter {
   /** ALREADY_EXISTS for an object that is not part of the stack. */
   #requireOwn(type: string, name: string, labels: Readonly<Record<string, string>> = {}): void {
     const stack = this.#content.spec.name;
-    const owner = labels[stackLabel] ?? '';
+    const owner = stackOf({ labels });
     if (owner === stack) return;
     const whose = owner === '' ? 'does not belong to a stack' : `belongs to stack ${owner}`;
     const remedy =
@@ -220,7 +220,7 @@ class StackWriter {
   #removeServices(): void {
     for (const name of this.#content.removed) {
       const service = this.#tx.serviceByName(name);
-      const isOurs = service?.spec?.labels[stackLabel] === this.#content.spec.name;
+      const isOurs = isInStack(service?.spec, this.#content.spec.name);
       if (service === undefined || service.isRemoving || !isOurs) continue;
       startRemoval(this.#tx, service);
       this.changes.push(StackChange.create({ kind: REMOVED, type: 'service', name }));

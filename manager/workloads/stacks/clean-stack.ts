@@ -13,7 +13,6 @@ import {
   backupSecrets,
 } from '#proto';
 import type { Config, Network, Secret, Service, Stack, StackRevision, Volume } from '#proto';
-import { stackLabel } from '#scheduler';
 import type { FileKind } from '../../base/objects/refs.ts';
 import { servicesWith } from '../secrets/file-users.ts';
 import { filesOfSpec } from '../../store/file-keys.ts';
@@ -23,6 +22,7 @@ import { volumesOfStack } from './stack-snapshots.ts';
 import { servicesOfStack, startRemoval } from './apply-stack.ts';
 import { leftServices, stackRevisions } from './stack-revisions.ts';
 import { keyLabel, policies, policyLabel } from '#spec/namespace';
+import { isInStack } from '#spec/stack-label';
 import { isHandMadeNamespace, isKept, networksOfNamespaces } from './namespaces.ts';
 import { servicesWithRouteSecret } from '../../ingress/routes.ts';
 import { unscoped } from '../../store/unscoped.ts';
@@ -136,11 +136,11 @@ function userOf(
 ): 'none' | 'own' | 'other' {
   let user: 'none' | 'own' = 'none';
   for (const service of tx.byIndex('service', index, id)) {
-    if (service.spec?.labels[stackLabel] !== stack || isUser(service, id)) return 'other';
+    if (!isInStack(service.spec, stack) || isUser(service, id)) return 'other';
     user = 'own';
   }
   for (const { labels } of tx.byIndex('task', index, id)) {
-    if (labels[stackLabel] !== stack) return 'other';
+    if (!isInStack({ labels }, stack)) return 'other';
     user = 'own';
   }
   return user;
@@ -150,7 +150,7 @@ const routeUsersOf = (tx: ReadTransaction, kind: string, { spec }: Secret | Conf
   kind === 'secret' ? [...servicesWithRouteSecret(tx, spec?.name ?? '')] : [];
 
 const isOfStack = ({ spec }: Network | Secret | Config | Volume, stack: string): boolean =>
-  spec?.labels[stackLabel] === stack;
+  isInStack(spec, stack);
 
 /** Remaining volumes that have backups, by the lowercase name of the secret their backups use. */
 function backupsBySecret(
@@ -240,7 +240,7 @@ const usersOf = (tx: ReadTransaction, volume: Volume): readonly Service[] =>
   servicesMounting(tx, volume).flatMap((name) => tx.serviceByName(name) ?? []);
 
 const isOutliving = (service: Service, stack: string): boolean =>
-  service.spec?.labels[stackLabel] !== stack || isKept(service);
+  !isInStack(service.spec, stack) || isKept(service);
 
 /** Whether a clone of it has yet to get its data. */
 const isBeingCloned = (tx: ReadTransaction, { id }: Volume): boolean =>
@@ -360,7 +360,7 @@ export function usedByOthers(
       );
   }
   const note = (type: string, name: string, users: Iterable<Service>): void => {
-    const others = [...users].filter(({ spec }) => spec?.labels[stackLabel] !== stack);
+    const others = [...users].filter(({ spec }) => !isInStack(spec, stack));
     if (others.length === 0) return;
     const names = others.slice(0, 5).map(({ spec }) => spec?.name ?? '');
     const more = others.length > names.length ? ' and others' : '';

@@ -19,7 +19,6 @@ import type {
   StackRevision,
   StackSecret,
 } from '#proto';
-import { stackLabel } from '#scheduler';
 import type { FileKind } from '../../base/objects/refs.ts';
 import { portKey, publishedPortsOf } from '../../store/network-keys.ts';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
@@ -29,6 +28,7 @@ import { sharedVolumesIn, unsharedMountsOf } from '../../volumes/sole-writer.ts'
 import { applyStack, servicesOfStack } from './apply-stack.ts';
 import type { Surroundings } from './apply-stack.ts';
 import { hiddenValuesMax, valuesIn } from '#spec/plan/private-values';
+import { isInStack } from '#spec/stack-label';
 import { recordBaseline } from './baseline.ts';
 import { leftByRollback, prunedFiles } from './clean-stack.ts';
 import { prunableIn, requireSameClaims } from './namespaces.ts';
@@ -302,7 +302,7 @@ export function withKeptFiles(tx: ReadTransaction, given: StackSpec): StackSpec 
       if (!one.isKept) return one;
       const name = one.spec?.name ?? '';
       const present = tx.byName(kind, name);
-      if (present === undefined || present.spec?.labels[stackLabel] !== given.name)
+      if (present === undefined || !isInStack(present.spec, given.name))
         throw new ClusterError(
           'NOT_FOUND',
           `stack ${given.name} has no ${kind} ${name} whose content could be kept: provide it again`,

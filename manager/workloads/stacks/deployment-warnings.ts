@@ -2,8 +2,8 @@
 import { humanMemory } from '#lib';
 import { MountKind, StackChangeKind, writtenMountsOf } from '#proto';
 import type { PortConfig, Service, ServiceSpec, StackChange, StackSpec } from '#proto';
-import { stackLabel } from '#scheduler';
 import { kindLabel, nameLabel } from '#spec/namespace';
+import { stackOf } from '#spec/stack-label';
 import { servicesWith, userOf } from '../secrets/file-users.ts';
 import type { ReadTransaction } from '../../store/types.ts';
 
@@ -19,11 +19,11 @@ export function staleFileWarnings(
     if (kind !== StackChangeKind.UPDATED || (type !== 'secret' && type !== 'config')) return [];
     const current = tx.byName(type, name)?.revision;
     return servicesWith(tx, type, name).flatMap((service) => {
-      const owner = service.spec?.labels[stackLabel];
+      const owner = stackOf(service.spec);
       const { serviceName, revision } = userOf(tx, type, name, service);
       if (owner === stack || service.isRemoving || revision === current) return [];
       const remedy =
-        owner === undefined
+        owner === ''
           ? `remove and add the ${type} with 'tsctl service update'`
           : `deploy stack ${owner} again`;
       return `service ${serviceName} keeps the earlier data of ${type} ${name}: ${remedy}`;

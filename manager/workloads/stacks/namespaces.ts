@@ -10,7 +10,6 @@ import {
   hiddenName,
 } from '#proto';
 import type { Mount, Network, SecretSpec, Service, ServiceSpec, Stack } from '#proto';
-import { stackLabel } from '#scheduler';
 import {
   appliedLabel,
   hookLabel,
@@ -23,6 +22,7 @@ import {
   policyLabel,
 } from '#spec/namespace';
 import { checkedNetworkSpec } from '#spec/validation';
+import { isInStack, stackLabel, stackOf } from '#spec/stack-label';
 import { createNetwork } from '../networks/write-network.ts';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { stackRevisions } from './stack-revisions.ts';
@@ -54,7 +54,7 @@ export function joinNamespace(
   const name = namespaceNetwork(namespace);
   const present = tx.byName('network', name)?.spec;
   if (present !== undefined) {
-    const owner = present.labels[stackLabel] ?? namespace;
+    const owner = stackOf(present) || namespace;
     if (present.namespace === namespace && owner === namespace) return [];
     throw new ClusterError(
       'ALREADY_EXISTS',
@@ -85,15 +85,11 @@ export function requireOwnNames(
   const namesOf = (spec: ServiceSpec | undefined): readonly string[] =>
     spec?.endpoint?.dnsNames.map((one) => one.name) ?? [];
   const own = new Set(services.flatMap(namesOf));
-  for (const { id, spec, isRemoving } of unscoped(tx).byIndex(
-    'service',
-    'network',
-    network.id,
-  )) {
+  for (const { id, spec, isRemoving } of unscoped(tx).byIndex('service', 'network', network.id)) {
     // Services of other namespaces are attached too, after their own network.
     if (isRemoving || spec?.task?.networks[0]?.network !== network.id) continue;
     const taken = namesOf(spec).find((one) => own.has(one));
-    if (taken === undefined || spec.labels[stackLabel] === name) continue;
+    if (taken === undefined || isInStack(spec, name)) continue;
     throw new ClusterError(
       'ALREADY_EXISTS',
       `namespace ${namespace} already has a Service ${taken}, of service ${tx.get('service', id)?.spec?.name ?? hiddenName}: rename one of them, or choose another --namespace`,
@@ -155,7 +151,7 @@ export function networksOfNamespaces(tx: ReadTransaction, { id }: Stack): readon
 /** With their data. NOT_FOUND if there are none, and no such stack. */
 export function manifestSecrets(tx: ReadTransaction, stack: string): readonly StackSecret[] {
   const secrets = [...tx.list('secret')].flatMap(({ spec, data, isReplaced }) => {
-    if (isReplaced || spec?.labels[stackLabel] !== stack) return [];
+    if (isReplaced || !isInStack(spec, stack)) return [];
     const isMeant = keyLabel in spec.labels || appliedLabel in spec.labels;
     return isMeant ? StackSecret.create({ spec, data }) : [];
   });

@@ -6,7 +6,7 @@ import { ClusterError, Pacer, durationBuckets, messageOf } from '#lib';
 import type { Counter, Histogram, Ms } from '#lib';
 import { StackState } from '#proto';
 import type { Stack } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { LeaderLoop, LoopDependencies } from '../../base/loops/leader-loops.ts';
 import { ReconcileLoop } from '../../base/loops/reconcile-loop.ts';
 import type { Commit, ReadTransaction, StoreEvent, Subscription } from '../../store/types.ts';
@@ -79,16 +79,16 @@ export class StackLoop implements LeaderLoop {
   #isOfInterest({ table, object, old }: StoreEvent): boolean {
     if (table === 'stack') return true;
     if (this.#open.size === 0) return false;
-    if (table === 'service') return this.#open.has(object.spec?.labels[stackLabel] ?? '');
+    if (table === 'service') return this.#open.has(stackOf(object.spec));
     // A removal may wait for a clone outside the stack.
     if (table === 'volume')
       return (
         object.isAutomatic ||
         Boolean(old?.operation?.sourceId) ||
-        this.#open.has(object.spec?.labels[stackLabel] ?? '')
+        this.#open.has(stackOf(object.spec))
       );
     // A global service needs a task on each node.
-    return table === 'task' ? this.#open.has(object.labels[stackLabel] ?? '') : table === 'node';
+    return table === 'task' ? this.#open.has(stackOf(object)) : table === 'node';
   }
 
   #count({ object, old }: Extract<StoreEvent, { readonly table: 'stack' }>): void {

@@ -3,7 +3,7 @@ import { ClusterError } from '#lib';
 import type { Ms } from '#lib';
 import { NodeState, StackRunState, StackState, VolumeOperationKind, hasSnapshots } from '#proto';
 import type { Stack, Volume } from '#proto';
-import { stackLabel } from '#scheduler';
+import { isInStack } from '#spec/stack-label';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { nameOf } from '../../volumes/data-requests.ts';
 import { servicesMounting } from '../../volumes/service-volumes.ts';
@@ -14,9 +14,7 @@ import { findStackRevision, stackRevisions } from './stack-revisions.ts';
 import { isStackStopped, stopServices, withRunState } from './stop-stack.ts';
 
 export const volumesOfStack = (tx: ReadTransaction, stack: string): readonly Volume[] =>
-  [...tx.list('volume')].filter(
-    ({ isRemoving, spec }) => !isRemoving && spec?.labels[stackLabel] === stack,
-  );
+  [...tx.list('volume')].filter(({ isRemoving, spec }) => !isRemoving && isInStack(spec, stack));
 
 export interface SnapshotTargets {
   readonly volumes: readonly Volume[];
@@ -85,8 +83,8 @@ export function snapshotAfter(
       `no volume of stack ${name} has a snapshot from the end of revision ${number}: only volumes with a size and btrfs get one; roll back without --with-data, or restore a backup`,
     );
   const isMounted = (volume: Volume): boolean =>
-    servicesMounting(tx, volume).some(
-      (service) => tx.serviceByName(service)?.spec?.labels[stackLabel] === name,
+    servicesMounting(tx, volume).some((service) =>
+      isInStack(tx.serviceByName(service)?.spec, name),
     );
   const why = (one: Volume): string =>
     own.includes(one) ? 'it has no snapshot from that time' : 'it does not belong to the stack';

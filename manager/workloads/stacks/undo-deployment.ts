@@ -9,7 +9,7 @@ import type {
   StackBaseline,
   StackRevision,
 } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { FileKind } from '../../base/objects/refs.ts';
 import type { ReadTransaction, WriteTransaction } from '../../store/types.ts';
 import { isJobSpec } from '../../base/tasks/job-config.ts';
@@ -81,8 +81,7 @@ function withOthersFiles(tx: ReadTransaction, spec: ServiceSpec, isForced: boole
   const files = (kind: FileKind, list: readonly FileReference[]): readonly FileReference[] =>
     list.map((one) => {
       const present = tx.byName(kind, one.name)?.spec;
-      const isOthers =
-        present !== undefined && present.labels[stackLabel] !== spec.labels[stackLabel];
+      const isOthers = present !== undefined && stackOf(present) !== stackOf(spec);
       const isRunningWith = inUse.some(({ source }) => source === one.source);
       return isOthers && !isRunningWith ? { ...one, source: one.name } : one;
     });

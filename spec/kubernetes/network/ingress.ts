@@ -3,7 +3,7 @@ import { ClusterError } from '#lib';
 import { BackendProtocol, Protocol, Route, SecretSpec, StackSecret } from '#proto';
 import { changeAll } from '../../compose/problem.ts';
 import { keyLabel, nameLabel, namespaceLabel, typeLabel } from '../../namespace.ts';
-import { stackLabel } from '../../stack-label.ts';
+import { isInStack } from '../../stack-label.ts';
 import { asciiHost, normalPath, routeUrl } from '../../service/route-url.ts';
 import { validateRoute } from '../../validation/service/validate-routes.ts';
 import type { KubernetesObject, Made } from '../context.ts';
@@ -129,7 +129,7 @@ function certificateOf(field: Field, isIssued: boolean, context: IngressContext)
         handMadeNames(context, name).includes(own) ||
         (isMadeFrom(context, name, labels) &&
           !(keyLabel in labels) &&
-          labels[stackLabel] !== context.stack),
+          !isInStack({ labels }, context.stack)),
     )?.name;
   if (found === undefined && name !== '' && !isIssued)
     field.note(

@@ -4,7 +4,7 @@ import type { ContainerFile, StackSecret } from '#proto';
 import { configWith } from '../../compose/convert/config.ts';
 import { limits } from '../../limits.ts';
 import { keyLabel, nameLabel, policyLabel, typeLabel } from '../../namespace.ts';
-import { stackLabel } from '../../stack-label.ts';
+import { isInStack, stackLabel } from '../../stack-label.ts';
 import type { Context, KubernetesObject, Made } from '../context.ts';
 import type { Field } from '../read/field.ts';
 import { handMadeNames, isMadeFrom, partLabels, shortened } from './part-names.ts';
@@ -164,7 +164,7 @@ export class DataObjects {
     const converted = parts.flatMap(({ name: source, labels }) => {
       const key = labels[keyLabel];
       // It was taken out of this stack's manifests, and would stay for as long as a service uses it.
-      const isDropped = labels[stackLabel] === context.stack && !(policyLabel in labels);
+      const isDropped = isInStack({ labels }, context.stack) && !(policyLabel in labels);
       const isMeant = isMadeFrom(context, name, labels) && !(isDropped && isOptional);
       return isMeant && key !== undefined ? [{ kind, key, source }] : [];
     });

@@ -1,6 +1,6 @@
 import { Role, dockerSocketText } from '#proto';
 import type { ContainerSpec, ServiceSpec } from '#proto';
-import { stackLabel } from '../../stack-label.ts';
+import { stackLabel, stackOf } from '../../stack-label.ts';
 import { invalid, quoted, requireRange } from '../invalid.ts';
 import { requirePath } from './validate-process.ts';
 
@@ -36,5 +36,5 @@ export function validateDockerSockets({ task, labels }: ServiceSpec): void {
   const lists = { containers: task?.containers, init_containers: task?.initContainers };
   for (const [name, containers = []] of Object.entries(lists))
     for (const [at, container] of containers.entries())
-      validateSocket(`spec.task.${name}[${at}].docker_socket`, container, labels[stackLabel] ?? '');
+      validateSocket(`spec.task.${name}[${at}].docker_socket`, container, stackOf({ labels }));
 }

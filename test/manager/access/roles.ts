@@ -1,6 +1,5 @@
 /** What users and tokens see and change, with marker strings in everything that they must not see. */
 import test from 'ava';
-import { stackLabel } from '#scheduler';
 import {
   ContainerSpec,
   ControlService,
@@ -43,6 +42,7 @@ import type { Outcome, Refs } from '#test/_support/every-method';
 import { FakeWorker } from '#test/_support/fake-worker';
 import { manualClock } from '#test/_support/manual-clock';
 import { pausedUpdateOf, tasksOf } from '#test/_support/marked-tasks';
+import { stackLabel } from '#spec/stack-label';
 
 const { VIEWER, OPERATOR, DEPLOYER, ADMIN } = Role;
 const root = aCall();

@@ -19,9 +19,9 @@ import {
   VolumeSpec,
 } from '#proto';
 import type { Service } from '#proto';
-import { stackLabel } from '#scheduler';
 import { applyStack } from '#manager/workloads/stacks/apply-stack';
 import { convertedLabel } from '#manager/volumes/write-volume';
+import { stackLabel } from '#spec/stack-label';
 import {
   aCall,
   aReadyNode,

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { reservationsOf } from '#proto';
 import type { Task } from '#proto';
-import { stackLabel } from '#spec/stack-label';
+import { stackOf } from '#spec/stack-label';
 import { can, live } from '../../api/index.ts';
 import { compareNames, cpuText, memoryText } from '../../model/format.ts';
 import { paths } from '../../model/paths.ts';
@@ -27,7 +27,7 @@ export const stateOfTask = (task: Task): State =>
   taskState(task, live.nodes.value.get(task.nodeId));
 
 export const stackOfTask = ({ serviceId }: Task): string =>
-  live.services.value.get(serviceId)?.spec?.labels[stackLabel] ?? '';
+  stackOf(live.services.value.get(serviceId)?.spec);
 
 export function TaskLinks({
   task,

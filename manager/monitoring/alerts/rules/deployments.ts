@@ -5,7 +5,7 @@
 import type { Ms } from '#lib';
 import { StackState, UpdateState, pauseOf } from '#proto';
 import type { Service, Stack } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import type { ReadTransaction } from '../../../store/types.ts';
 import { isUpdatePaused, isUpdating, updateStateOf } from '../../../base/tasks/update-state.ts';
 import { dayMs } from '../kinds.ts';
@@ -33,12 +33,12 @@ export function judgeStack({ name, status }: Stack, nowMs: Ms): Verdicts {
   return { 'deployment-failed': { condition, recheckAtMs } };
 }
 
-const stackOf = (tx: ReadTransaction, { spec }: Service): Stack | undefined =>
-  tx.byName('stack', spec?.labels[stackLabel] ?? '');
+const findStackOf = (tx: ReadTransaction, { spec }: Service): Stack | undefined =>
+  tx.byName('stack', stackOf(spec));
 
 /** Whether the alert of its stack tells of a failure of the service, now or when the deployment has ended. */
 export function isPartOfDeployment(tx: ReadTransaction, service: Service): boolean {
-  const status = stackOf(tx, service)?.status;
+  const status = findStackOf(tx, service)?.status;
   if (status === undefined || status.state === StackState.DEPLOYED) return false;
   const startedAtMs = service.jobStatus?.lastStartAtMs ?? 0;
   return status.finishedAtMs === 0 || startedAtMs <= status.finishedAtMs;
@@ -52,7 +52,7 @@ export function updateFailed(
 ): Verdict {
   const { updateStatus: status, previousSpec, spec } = service;
   if (status === undefined) return well;
-  const deployment = stackOf(tx, service)?.status;
+  const deployment = findStackOf(tx, service)?.status;
   if (deployment?.finishedAtMs === 0) return { isUndecided: true };
   // The updates of a deployment are the concern of the stack's alert.
   if (deployment !== undefined && status.startedAtMs <= deployment.finishedAtMs) return well;

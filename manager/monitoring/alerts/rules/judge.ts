@@ -2,7 +2,7 @@
 import type { Ms } from '#lib';
 import { AlertObject, CertificateState, StackState } from '#proto';
 import type { AlertChannel, Certificate, Cluster, Service } from '#proto';
-import { stackLabel } from '#scheduler';
+import { stackOf } from '#spec/stack-label';
 import { acmeOf, whyNotAcme } from '../../../ingress/certificates/names.ts';
 import { servedOf } from '../../../ingress/certificates/served.ts';
 import { certificateStatus, expiryWarningAtMs } from '../../../ingress/certificates/status.ts';
@@ -115,7 +115,7 @@ export async function judge(subject: string, facts: Facts): Promise<Judgement | 
       const service = tx.get('service', id);
       if (service === undefined || service.isRemoving) return undefined;
       const verdicts = judgeService(service, await facts.tally(service), facts);
-      return found(service.spec?.name, verdicts, service.spec?.labels[stackLabel]);
+      return found(service.spec?.name, verdicts, stackOf(service.spec));
     }
     case 'stack': {
       const stack = tx.get('stack', id);
@@ -125,9 +125,8 @@ export async function judge(subject: string, facts: Facts): Promise<Judgement | 
     case 'volume': {
       const volume = tx.get('volume', id);
       if (volume === undefined || volume.isRemoving) return undefined;
-      const { name, labels } = volume.spec ?? {};
       const verdicts = judgeSizedVolume(tx, volume, nowMs, judgeVolume(tx, volume, nowMs));
-      return found(name, verdicts, labels?.[stackLabel]);
+      return found(volume.spec?.name, verdicts, stackOf(volume.spec));
     }
     case 'address': {
       const address = tx.get('floatingAddress', id);

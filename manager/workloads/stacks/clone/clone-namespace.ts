@@ -2,9 +2,9 @@
 import { ClusterError } from '#lib';
 import { NetworkSpec, StackChange } from '#proto';
 import type { StackOrigin } from '#proto';
-import { stackLabel } from '#scheduler';
 import { namespaceLabel, namespaceNetwork } from '#spec/namespace';
 import { checkedNetworkSpec } from '#spec/validation';
+import { stackLabel } from '#spec/stack-label';
 import { findNetwork } from '../../../base/objects/refs.ts';
 import { createNetwork } from '../../networks/write-network.ts';
 import type { ReadTransaction, WriteTransaction } from '../../../store/types.ts';

@@ -3,10 +3,10 @@ import { ClusterError } from '#lib';
 import { MountKind, NetworkSpec, StackOrigin, StackSecret, StackSpec } from '#proto';
 import { isHostSocket, isStandalone } from '#proto';
 import type { CloneStackRequest, Mount, Service, ServiceSpec, Stack, Volume } from '#proto';
-import { stackLabel } from '#scheduler';
 import { namespaceNetwork } from '#spec/namespace';
 import { clusterVolumesOf } from '#spec/template/task-templates';
 import { isNodeNetwork, quoted } from '#spec/validation';
+import { isInStack, stackOf } from '#spec/stack-label';
 import type { FileKind } from '../../../base/objects/refs.ts';
 import type { ReadTransaction } from '../../../store/types.ts';
 import { isMountedAnywhere } from '../../../base/tasks/volume-location.ts';
@@ -193,7 +193,7 @@ class Planner {
 
   files(kind: FileKind): readonly StackSecret[] {
     return [...this.#tx.list(kind)].flatMap(({ spec, data, isReplaced }) => {
-      if (isReplaced || spec?.labels[stackLabel] !== this.#from) return [];
+      if (isReplaced || !isInStack(spec, this.#from)) return [];
       this.rename(kind, spec.name);
       return StackSecret.create({ spec, data });
     });
@@ -215,7 +215,7 @@ function neighboursOf(tx: ReadTransaction, { name, namespace }: StackSpec): read
   if (network === undefined) return [];
   return [...tx.byIndex('service', 'network', network.id)]
     .filter(({ spec }) => spec?.task?.networks[0]?.network === network.id)
-    .flatMap(({ spec }) => (spec?.endpoint?.dnsNames.length ? (spec.labels[stackLabel] ?? []) : []))
+    .flatMap(({ spec }) => (spec?.endpoint?.dnsNames.length ? stackOf(spec) || [] : []))
     .filter((other) => other !== name);
 }
 
@@ -258,7 +258,7 @@ export function planClone(
   for (const { spec } of all.filter((one) => !services.includes(one)))
     planner.warnings.add(`container ${spec?.name} is left out, because its files cannot be cloned`);
   for (const { spec } of tx.list('network'))
-    if (spec?.labels[stackLabel] === stack.name && spec.name !== namespaceNetwork(spec.namespace))
+    if (isInStack(spec, stack.name) && spec.name !== namespaceNetwork(spec.namespace))
       planner.addNetwork(spec);
   for (const volume of volumesOfStack(tx, stack.name)) planner.addVolume(volume);
   const specs = services.flatMap(({ spec }) => (spec === undefined ? [] : withNames(tx, spec)));

@@ -25,9 +25,8 @@ import type {
   VolumeSpec,
   VolumeStorage,
 } from '#proto';
-import { stackLabel } from '#scheduler';
 import { namespaceLabel, namespaceNetwork, policies, policyLabel } from '#spec/namespace';
-import { sharingLabel } from '#spec/stack-label';
+import { sharingLabel, stackLabel } from '#spec/stack-label';
 import { authServerOf } from '../../../store/route-keys.ts';
 
 export type ObjectType = 'service' | 'network' | 'volume' | 'secret' | 'config';

@@ -3,8 +3,8 @@ import test from 'ava';
 import * as proto from '#proto';
 import { ContainerSpec, FileReference, Mount, MountKind, Role, Route, ServiceSpec } from '#proto';
 import { StackOrigin, StackSpec, TaskSpec } from '#proto';
-import { stackLabel } from '#scheduler';
 import { rewriteForClone } from '#manager/workloads/stacks/clone/rewrite-spec';
+import { stackLabel } from '#spec/stack-label';
 import { stackSecret } from '../../../_support/stack-world.ts';
 
 const origin = StackOrigin.create({

@@ -10,9 +10,9 @@ import {
   TaskState,
 } from '#proto';
 import type { ServiceSpec } from '#proto';
-import { stackLabel } from '#scheduler';
 import { refusal } from '#test/_support/control';
 import { StackWorld, stackSecret, stackService } from '#test/_support/stack-world';
+import { stackLabel } from '#spec/stack-label';
 
 function largeServices(count: number, bytes: number, prefix = 'shop'): ServiceSpec[] {
   const task = TaskSpec.create({

@@ -19,7 +19,6 @@ import {
   VolumeSpec,
 } from '#proto';
 import type { ServiceSpec, StackSpec } from '#proto';
-import { stackLabel } from '#scheduler';
 import {
   StackWorld,
   imageOf,
@@ -28,6 +27,7 @@ import {
   stackService,
 } from '#test/_support/stack-world';
 import type { ServiceShape } from '#test/_support/stack-world';
+import { stackLabel } from '#spec/stack-label';
 
 const { COMPLETE, FAILED } = TaskState;
 const labels = { [stackLabel]: 'shop' };
