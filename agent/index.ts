@@ -45,8 +45,6 @@ export { openS3Object } from './object-store/s3-store-io.ts';
 export type { OpenObject } from './object-store/object-store.ts';
 export { Upgrader } from './host/upgrade/upgrader.ts';
 export { packageHost } from './host/upgrade/package-host-io.ts';
-export { proxyError, proxyFromEnvironment } from './images/proxy.ts';
-export type { ProxySettings } from './images/proxy.ts';
 export type { FloatingAddresses } from './addresses/port.ts';
 export type { IngressProxy, ProxyState } from './ingress/proxy-port.ts';
 export { SimulatedProxy } from './ingress/simulated-proxy.ts';

@@ -3,7 +3,6 @@ export { planArchive } from './images/archive-images.ts';
 export type { ArchiveImage, ArchivePlan } from './images/archive-images.ts';
 export { ArchiveReader, digestOf, viewOf } from './images/archive-io.ts';
 export type * from './images/blob-sink.ts';
-export { errorBodyBytesMax, explanationOf } from './images/error-body.ts';
 export {
   choosePlatform,
   documentBytesMax,

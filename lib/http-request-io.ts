@@ -21,7 +21,7 @@ export interface HttpAnswer {
 
 const answerLengthMax = 1 << 20;
 
-const isLoopback = ({ hostname }: URL): boolean =>
+export const isLoopback = ({ hostname }: URL): boolean =>
   /^(?:127(?:\.\d+){3}|\[::1\]|localhost)$/.test(hostname);
 
 /** HTTPS, or HTTP to this host. */

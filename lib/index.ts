@@ -9,6 +9,7 @@ export { Ending, Wakeup, deferred, mapBounded, withDeadline } from './async.ts';
 export type { Deferred } from './async.ts';
 export { backoffMs, untilSuccess } from './backoff.ts';
 export type { Basics } from './basics.ts';
+export { rejectedCertificate } from './certificate-errors.ts';
 export {
   bitsOf,
   cidrAt,
@@ -44,6 +45,8 @@ export type { Logger } from './log.ts';
 export { durationBuckets, silentMetrics } from './metrics.ts';
 export type { Counter, Gauge, Histogram, Labels, Metrics } from './metrics.ts';
 export { Pacer } from './pacer.ts';
+export { noProxy, proxyError, proxyFor, proxyFromEnvironment } from './proxy.ts';
+export type { ProxySettings } from './proxy.ts';
 export { hash32, seededRandom } from './random.ts';
 export type { Random } from './random.ts';
 export { newerFormat, requireKnownFormat } from './stored-format.ts';

@@ -10,7 +10,7 @@ import type {
   ImageReference,
   Manifest,
 } from '#archive/images-io';
-import { TransientError } from './registry-client-io.ts';
+import { TransientError } from '#archive/registry-io';
 import { retrying } from './retrying.ts';
 import type { BlobPeers } from './sharing/blob-supply.ts';
 import type { Downloads } from './sharing/downloads.ts';

@@ -1,15 +1,15 @@
 /** Access to registries: which mirrors, addresses, proxies and credentials are tried, and in which order. */
 import { ClusterError, deferred, hasCode, messageOf, withDeadline } from '#lib';
-import type { Clock, Logger, Ms } from '#lib';
+import type { Clock, Logger, Ms, ProxySettings } from '#lib';
 import type { RegistryAuth, RegistryLogin } from '#proto';
 import type { Registries } from '../runtime/registry-port.ts';
-import { HttpClient } from './http-io.ts';
-import type { ProxySettings } from './proxy.ts';
+import { HttpClient } from '#lib/http-client-io';
 import { formatReference } from '#archive/images-io';
 import type { ImageReference } from '#archive/images-io';
-import { RegistryClient } from './registry-client-io.ts';
+import { RegistryClient } from '#archive/registry-io';
+import type { RegistryEndpoint } from '#archive/registry-io';
 import { registryEndpoints } from './registry-config-io.ts';
-import type { RegistryConfig, RegistryEndpoint } from './registry-config-io.ts';
+import type { RegistryConfig } from './registry-config-io.ts';
 
 export interface RegistryAccessOptions {
   readonly config: RegistryConfig;
@@ -144,8 +144,10 @@ export class RegistryAccess implements Registries {
     auth: RegistryAuth | undefined,
     http: HttpClient,
   ): RegistryClient {
-    const certificateFolder = this.#options.config.folders[0] ?? '';
-    return new RegistryClient({ endpoint, path, auth, http, certificateFolder });
+    const file = `${this.#options.config.folders[0] ?? ''}/${endpoint.host}/ca.crt`;
+    const addAuthority = `put its CA into ${file} on every node, or add it to the trust store of the hosts (update-ca-certificates)`;
+    const advice = { addAuthority, login: 'tsctl login' };
+    return new RegistryClient({ endpoint, path, auth, http, advice });
   }
 
   async #withClients<T>(work: (http: HttpClient) => Promise<T>): Promise<T> {

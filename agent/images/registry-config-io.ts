@@ -7,12 +7,12 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SecureContext } from 'node:tls';
 import { ClusterError, messageOf } from '#lib';
 import { readTextFile } from '#lib/text-file-io';
 import * as v from 'valibot';
 import { parse } from 'yaml';
 import { isRegistryHost } from '#archive/images-io';
+import type { RegistryEndpoint } from '#archive/registry-io';
 import { certificatesOf } from '#lib/trust-io';
 import type { TrustStore } from '#lib/trust-io';
 
@@ -20,16 +20,6 @@ export interface RegistryConfig {
   /** Searched in this order; their contents are combined. */
   readonly folders: readonly string[];
   readonly trust: TrustStore;
-}
-
-/** An address of a registry or mirror. */
-export interface RegistryEndpoint {
-  /** HOST[:PORT] as in the image's name; shown to users. */
-  readonly host: string;
-  readonly url: URL;
-  /** Undefined if certificates are not verified. */
-  readonly trust: SecureContext | undefined;
-  readonly isVerified: boolean;
 }
 
 interface Settings {

@@ -28,7 +28,7 @@ import { BlobDownloader, delayAfter } from './blob-downloader.ts';
 import type { BlobDownloaderOptions, ImageDocument } from './blob-downloader.ts';
 import { noPlatform } from './image-store-io.ts';
 import type { RegistryAccess } from './registry-access-io.ts';
-import type { RegistryClient } from './registry-client-io.ts';
+import type { RegistryClient } from '#archive/registry-io';
 import type { FetchedImage, ImageFetcher } from './images-io.ts';
 import { retrying } from './retrying.ts';
 

@@ -1,13 +1,11 @@
 /** Requests to an S3-compatible store: signed, retried after transient failures, with user-facing errors. */
 import { createHash } from 'node:crypto';
-import { ClusterError, messageOf, untilSuccess } from '#lib';
-import type { Clock, Logger, Ms } from '#lib';
+import { ClusterError, messageOf, untilSuccess, rejectedCertificate } from '#lib';
+import type { Clock, Logger, Ms, ProxySettings } from '#lib';
 import type { ObjectStore } from '#proto';
-import { rejectedCertificate } from '../images/certificate-errors.ts';
 import { hostTrust } from '#lib/trust-io';
-import { HttpClient } from '../images/http-io.ts';
-import type { HttpResponse } from '../images/http-io.ts';
-import type { ProxySettings } from '../images/proxy.ts';
+import { HttpClient } from '#lib/http-client-io';
+import type { HttpResponse } from '#lib/http-client-io';
 import { WaitBudget } from './wait-budget-io.ts';
 import { encodedPath, queryText, signedHeaders } from './signature-io.ts';
 

@@ -23,14 +23,13 @@ export const digestOf = (bytes: Uint8Array): string =>
 const nameOf = ({ host, path }: ChartReference): string => `${host}/${path}`;
 
 function unexpected(at: ChartReference, { status, explanation }: RegistryResponse): ClusterError {
-  const why = `${status}${explanation}`;
   if (status === 404)
     return new ClusterError('NOT_FOUND', `${nameOf(at)}: not found${explanation}`);
   if (status === 401 || status === 403)
-    return new ClusterError('REGISTRY_UNAUTHORIZED', `${nameOf(at)}: access denied: ${why}`);
+    return new ClusterError('REGISTRY_UNAUTHORIZED', `${nameOf(at)}: access denied: run 'docker login ${at.host}' first${explanation}`);
   return new ClusterError(
     'REGISTRY_UNAVAILABLE',
-    `${nameOf(at)}: the registry responded with ${why}`,
+    `${nameOf(at)}: the registry responded with ${status}${explanation}`,
   );
 }
 
@@ -60,13 +59,13 @@ export async function pullChart(
   access: RegistryAccess,
 ): Promise<PulledChart> {
   const at = parseReference(reference);
-  const registry = new RegistryConnection(at.host, access);
+  const registry = new RegistryConnection(at, access);
   const wanted = constraint || at.version;
   const isByDigest = wanted === '' && at.digest !== '';
   const tag = isByDigest ? at.digest : await findTag(registry, at, wanted);
   const name = `${nameOf(at)}${isByDigest ? '@' : ':'}${tag}`;
   const accept = { accept: manifestType };
-  const response = await registry.send(`${at.path}/manifests/${tag}`, { headers: accept });
+  const response = await registry.send(`manifests/${tag}`, { headers: accept });
   if (response.status === 404)
     throw new ClusterError(
       'NOT_FOUND',
@@ -82,7 +81,7 @@ export async function pullChart(
   const { layers } = parsed(at, manifestSchema, response);
   const layer = layers.find(({ mediaType }) => mediaType === contentType);
   if (layer === undefined) throw new ClusterError('IMAGE_INVALID', `${name} is not a chart`);
-  const blob = await registry.send(`${at.path}/blobs/${layer.digest}`, { bytesMax: chartBytesMax });
+  const blob = await registry.send(`blobs/${layer.digest}`, { bytesMax: chartBytesMax });
   if (blob.status !== 200) throw unexpected(at, blob);
   if (digestOf(blob.body) !== layer.digest)
     throw new ClusterError('IMAGE_INVALID', `${name} does not match its digest`);
@@ -107,13 +106,13 @@ async function listTags(
   at: ChartReference,
 ): Promise<readonly string[]> {
   let tags: readonly string[] = [];
-  let response = await registry.send(`${at.path}/tags/list?n=${tagsPerPage}`);
+  let response = await registry.send(`tags/list?n=${tagsPerPage}`);
   for (let page = 1; page <= pagesMax && tags.length < tagsMax; page++) {
     if (response.status !== 200) throw unexpected(at, response);
     tags = tags.concat(parsed(at, tagsSchema, response).tags ?? []);
     const next = nextPageOf(response);
     if (next === null) return tags;
-    response = await registry.sendTo(next, {});
+    response = await registry.send(next);
   }
   throw new ClusterError(
     'LIMIT_EXCEEDED',
@@ -145,7 +144,7 @@ export async function pushChart(
   access: RegistryAccess,
 ): Promise<Omit<PulledChart, 'archive'>> {
   const at = parseReference(`${reference.replace(/\/$/, '')}/${metadata.name}`);
-  const registry = new RegistryConnection(at.host, access);
+  const registry = new RegistryConnection(at, access);
   const config = Buffer.from(JSON.stringify(metadata));
   for (const blob of [archive, config]) await pushBlob(registry, at, blob);
   const described = (mediaType: string, bytes: Uint8Array) => ({
@@ -167,7 +166,7 @@ export async function pushChart(
     }),
   );
   const tag = tagOf(metadata.version);
-  const done = await registry.send(`${at.path}/manifests/${tag}`, {
+  const done = await registry.send(`manifests/${tag}`, {
     method: 'PUT',
     headers: { 'content-type': manifestType },
     body: manifest,
@@ -182,14 +181,14 @@ async function pushBlob(
   body: Uint8Array,
 ): Promise<void> {
   const digest = digestOf(body);
-  const known = await registry.send(`${at.path}/blobs/${digest}`, { method: 'HEAD' });
+  const known = await registry.send(`blobs/${digest}`, { method: 'HEAD' });
   if (known.status === 200) return;
-  const begun = await registry.send(`${at.path}/blobs/uploads/`, { method: 'POST' });
+  const begun = await registry.send('blobs/uploads/', { method: 'POST' });
   const { location } = begun.headers;
   if (begun.status !== 202 || typeof location !== 'string') throw unexpected(at, begun);
   const upload = new URL(location, begun.url);
   upload.searchParams.set('digest', digest);
   const headers = { 'content-type': 'application/octet-stream' };
-  const done = await registry.sendTo(upload, { method: 'PUT', headers, body });
+  const done = await registry.send(upload, { method: 'PUT', headers, body });
   if (done.status !== 201) throw unexpected(at, done);
 }

@@ -61,7 +61,7 @@ async function download(
   access: RegistryAccess,
   login: Login | undefined,
 ): Promise<Uint8Array> {
-  const server = new RegistryConnection(home.host, {
+  const server = new RegistryConnection({ host: home.host, path: '' }, {
     ...access,
     isPlainHttp: home.protocol === 'http:',
   });

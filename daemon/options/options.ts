@@ -1,7 +1,7 @@
-import { bytesOf, durationOf } from '#lib';
+import { bytesOf, durationOf, proxyError, proxyFromEnvironment } from '#lib';
 import type { Ms } from '#lib';
-import { proxyError, proxyFromEnvironment } from '#agent';
-import type { GenericResources, ProxySettings } from '#agent';
+import type { GenericResources } from '#agent';
+import type { ProxySettings } from '#lib';
 import { parseGenericResources } from './generic-resources.ts';
 import { invalid, parseStore } from './store-option.ts';
 import type { StoreChoice } from './store-option.ts';

@@ -2,14 +2,13 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLogger } from '#lib';
+import { silentLogger, noProxy } from '#lib';
 import type { Clock, Logger, Ms } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { prometheusMetrics } from '#lib/metrics-io';
 import { systemRandom } from '#lib/random-io';
 import type { PrometheusMetrics } from '#lib/metrics-io';
 import { openS3Object, SimulatedRuntime } from '#agent';
-import { noProxy } from '#agent/images/proxy';
 import type { Programs } from '#agent/runtime/program-port';
 import type { ClusterVolumes } from '#agent/volumes/cluster-volumes';
 import { agentMaker } from '#daemon/agent/hosted-agent-io';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { explanationOf } from '#archive/images-io';
+import { explanationOf } from '#archive/registry/error-body';
 
 test('the body of an error becomes one line of plain text', (t) => {
   for (const [body, expected] of [

@@ -2,7 +2,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { ClusterError } from '#lib';
 import { Platform } from '#proto';
-import { parseChallenge, tokenUrl } from '#agent/images/auth-challenge';
+import { parseChallenge, tokenUrl } from '#archive/registry/auth-challenge';
 import { chainIds } from '#agent/images/chain-id-io';
 import {
   choosePlatform,

@@ -27,16 +27,20 @@ function accessTo(t: ExecutionContext, host: string): RegistryAccess {
 
 test("the password goes to the registry's own token server", async (t) => {
   const { host } = await startRegistry(t, { login });
-  t.is((await new RegistryConnection(host, accessTo(t, host)).send('')).status, 200);
+  t.is(
+    (await new RegistryConnection({ host, path: 'charts/web' }, accessTo(t, host)).send('/v2/'))
+      .status,
+    200,
+  );
 });
 
 test('the password does not go to a token server that the target of a redirect or upload names', async (t) => {
   const other = await startRegistry(t, { login });
   const { host } = await startRegistry(t, redirectTo(`http://${other.host}`));
-  const registry = new RegistryConnection(host, accessTo(t, host));
+  const registry = new RegistryConnection({ host, path: 'charts/web' }, accessTo(t, host));
   const errors = [
-    await refusal(registry.send('charts/web/manifests/1')),
-    await refusal(registry.sendTo(new URL(`http://${other.host}/upload`), { method: 'PUT' })),
+    await refusal(registry.send('manifests/1')),
+    await refusal(registry.send(new URL(`http://${other.host}/upload`), { method: 'PUT' })),
   ];
   const leaks = other.seen.filter((one) => one.path === '/token' || one.authorization !== '');
   t.deepEqual(leaks, []);
@@ -52,8 +56,14 @@ test('a registry with TLS cannot send the client to plain HTTP', async (t) => {
     { login: { ...login, realm: `http://${plain.host}/token` } },
   ]) {
     const { host } = await startRegistry(t, { ...options, tls });
-    const registry = new RegistryConnection(host, { ...accessTo(t, host), ca: tls.ca });
-    t.regex(await refusal(registry.send('')), /^REGISTRY_UNAVAILABLE: .*TLS/);
+    const registry = new RegistryConnection(
+      { host, path: 'charts/web' },
+      { ...accessTo(t, host), ca: tls.ca },
+    );
+    t.regex(
+      await refusal(registry.send('/v2/')),
+      /^REGISTRY_UNAVAILABLE: .*(?:not use TLS|not an https address)/,
+    );
   }
   t.deepEqual(plain.seen, []);
 });

@@ -1,10 +1,9 @@
 /** Creates the containerd runtime with all its parts. */
 import { join } from 'node:path';
-import type { Basics } from '#lib';
+import type { Basics, ProxySettings } from '#lib';
 import { makeFoldersSync } from '#lib/folders-io';
 import { ContainerdImages } from '../../images/images-io.ts';
-import { noProxy } from '../../images/proxy.ts';
-import type { ProxySettings } from '../../images/proxy.ts';
+import { noProxy } from '#lib';
 import { RegistryAccess } from '../../images/registry-access-io.ts';
 import { RegistryFetcher } from '../../images/registry-fetcher-io.ts';
 import { BlobPeers, Downloads, imageSharing } from '../../images/sharing/index.ts';

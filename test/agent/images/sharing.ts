@@ -1,12 +1,11 @@
 /** Concurrent pulls on several nodes, with a real registry client and in-memory streams. */
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import { ClusterError, silentLogger, silentMetrics } from '#lib';
+import { ClusterError, silentLogger, silentMetrics, noProxy } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { systemRandom } from '#lib/random-io';
 import { FindBlobResponse, Platform, StreamHello } from '#proto';
 import type { FindBlobRequest, NodeStream } from '#proto';
-import { noProxy } from '#agent/images/proxy';
 import { parseReference } from '#archive/images-io';
 import { RegistryAccess } from '#agent/images/registry-access-io';
 import { RegistryFetcher } from '#agent/images/registry-fetcher-io';

@@ -1,8 +1,8 @@
-/** HTTP client for registries: idle time-out, per-registry CAs, proxies, and redirects that do not leak credentials. */
+/** HTTP client for registries and object stores: idle time-out, CAs for each server, proxies, and redirects that do not leak credentials. */
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { SecureContext } from 'node:tls';
-import { messageOf } from '#lib';
-import { http, https } from '#lib/http-io';
+import { messageOf } from './errors.ts';
+import { http, https } from './http-io.ts';
 import { noProxy, proxyFor } from './proxy.ts';
 import type { ProxySettings } from './proxy.ts';
 
@@ -11,7 +11,8 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** Trusted authorities; undefined = Node's default. */
   readonly trust: SecureContext | undefined;
-  readonly isVerified: boolean;
+  /** Whether the certificate is verified; a function if that depends on where a redirect leads. */
+  readonly isVerified: boolean | ((url: URL) => boolean);
   readonly signal: AbortSignal;
 }
 
@@ -21,7 +22,7 @@ export interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: AsyncIterable<Uint8Array>;
-  /** The whole body; throws if it is larger than `bytesMax`. */
+  /** The whole body; a RangeError if it is larger than `bytesMax`. */
   bytes(bytesMax: number): Promise<Uint8Array>;
   /** The start of the body, up to about `bytesMax`: as much as arrives soon. Never rejects. */
   excerpt(bytesMax: number): Promise<Uint8Array>;
@@ -29,8 +30,9 @@ export interface HttpResponse {
   discard(): void;
 }
 
-/** A connection without traffic for this long is closed. */
-const idleTimeoutMs = 30_000;
+export const isVerifiedAt = (url: URL, { isVerified }: Pick<HttpRequest, 'isVerified'>): boolean =>
+  typeof isVerified === 'boolean' ? isVerified : isVerified(url);
+
 const excerptDeadlineMs = 2_000;
 const redirectsMax = 5;
 /** Maximum connections per registry. */
@@ -39,11 +41,14 @@ const socketsMax = 8;
 /** The connections of one pull; `close` closes them. */
 export class HttpClient {
   readonly #proxy: ProxySettings;
+  readonly #idleTimeoutMs: number;
   /** One per scheme and proxy. */
   readonly #agents = new Map<string, Agent>();
 
-  constructor(proxy: ProxySettings = noProxy) {
+  /** A connection without traffic for `idleTimeoutMs` is closed. */
+  constructor(proxy: ProxySettings = noProxy, idleTimeoutMs = 30_000) {
     this.#proxy = proxy;
+    this.#idleTimeoutMs = idleTimeoutMs;
   }
 
   close(): void {
@@ -51,18 +56,18 @@ export class HttpClient {
   }
 
   /** Rejects with the system's or TLS error. Follows redirects; Authorization is sent to the original host only. */
-  async get(request: HttpRequest, method: 'GET' | 'HEAD' = 'GET'): Promise<HttpResponse> {
+  async follow(request: HttpRequest, method = 'GET', body?: Uint8Array): Promise<HttpResponse> {
     let { url, headers } = request;
     for (let redirects = 0; ; redirects++) {
-      const response = await this.#once({ ...request, url, headers }, method);
+      const response = await this.#once({ ...request, url, headers }, method, body);
       const { location } = response.headers;
       const isRedirect = [301, 302, 303, 307, 308].includes(response.statusCode ?? 0);
       if (!isRedirect || location === undefined) return toResponse(url, response);
       response.destroy();
       if (redirects === redirectsMax) throw new Error(`more than ${redirectsMax} redirects`);
       const next = new URL(location, url);
-      if (url.protocol === 'https:' && next.protocol !== 'https:' && request.isVerified)
-        throw new Error(`redirected from https to ${next.protocol}`);
+      if (url.protocol === 'https:' && next.protocol !== 'https:' && isVerifiedAt(url, request))
+        throw new Error(`redirected from https to ${next.protocol}, which does not use TLS`);
       if (next.origin !== url.origin) {
         const { authorization: _, ...rest } = headers;
         headers = rest;
@@ -71,27 +76,13 @@ export class HttpClient {
     }
   }
 
-  /** Sends a form. Redirects are not followed, since it contains credentials. */
-  async post(request: HttpRequest, form: URLSearchParams): Promise<HttpResponse> {
-    const type = { 'content-type': 'application/x-www-form-urlencoded' };
-    const headers = { ...request.headers, ...type };
-    return toResponse(
-      request.url,
-      await this.#once({ ...request, headers }, 'POST', form.toString()),
-    );
-  }
-
-  /** Any other request. Redirects are not followed. */
+  /** Does not follow redirects. */
   async send(request: HttpRequest, method: string, body: Uint8Array): Promise<HttpResponse> {
     const headers = { ...request.headers, 'content-length': String(body.length) };
     return toResponse(request.url, await this.#once({ ...request, headers }, method, body));
   }
 
-  #once(
-    request: HttpRequest,
-    method: string,
-    body?: string | Uint8Array,
-  ): Promise<IncomingMessage> {
+  #once(request: HttpRequest, method: string, body?: Uint8Array): Promise<IncomingMessage> {
     const { signal } = request;
     const sent = this.#open(request, method);
     // A request that is still connecting does not report an abort by itself.
@@ -99,8 +90,8 @@ export class HttpClient {
     const onAbort = (): void => aborted.reject(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });
     const answered = new Promise<IncomingMessage>((resolve, reject) => {
-      sent.setTimeout(idleTimeoutMs, () =>
-        sent.destroy(new Error(`no data for ${idleTimeoutMs / 1_000} s`)),
+      sent.setTimeout(this.#idleTimeoutMs, () =>
+        sent.destroy(new Error(`no data for ${this.#idleTimeoutMs / 1_000} s`)),
       );
       sent.once('response', resolve);
       sent.once('error', (error) => reject(this.#named(error, request.url)));
@@ -112,13 +103,13 @@ export class HttpClient {
   }
 
   #open(request: HttpRequest, method: string): ClientRequest {
-    const { url, trust, isVerified, signal } = request;
+    const { url, trust, signal } = request;
     const headers = { 'user-agent': 'tessera', ...request.headers };
     const common = { method, headers, signal, agent: this.#agentFor(url) };
     if (url.protocol !== 'https:') return http.request(url, common);
     return https.request(url, {
       ...common,
-      rejectUnauthorized: isVerified,
+      rejectUnauthorized: isVerifiedAt(url, request),
       ...(trust === undefined ? {} : { secureContext: trust }),
     });
   }
@@ -138,7 +129,7 @@ export class HttpClient {
     const known = this.#agents.get(key);
     if (known !== undefined) return known;
     // The time-out also covers connecting to an unresponsive proxy.
-    const options = { keepAlive: true, maxSockets: socketsMax, timeout: idleTimeoutMs };
+    const options = { keepAlive: true, maxSockets: socketsMax, timeout: this.#idleTimeoutMs };
     const agent =
       url.protocol === 'https:'
         ? new https.Agent({ ...options, proxyEnv: { HTTPS_PROXY: proxy } })
@@ -159,7 +150,7 @@ function toResponse(url: URL, message: IncomingMessage): HttpResponse {
       let size = 0;
       for await (const part of message as AsyncIterable<Uint8Array>) {
         size += part.length;
-        if (size > bytesMax) throw new Error(`the response is larger than ${bytesMax} bytes`);
+        if (size > bytesMax) throw new RangeError(`the response is larger than ${bytesMax} bytes`);
         parts.push(part);
       }
       return Buffer.concat(parts);

@@ -1,23 +1,30 @@
 /** Client for one repository of a registry: manifests and blobs of the OCI distribution API, with authentication. */
-import { ClusterError } from '#lib';
-import type { RegistryAuth } from '#proto';
+import { ClusterError, rejectedCertificate } from '#lib';
+import { isVerifiedAt, reasonOf } from '#lib/http-client-io';
+import type { HttpClient, HttpRequest, HttpResponse } from '#lib/http-client-io';
+import { documentBytesMax, mediaTypes } from '../images/manifest.ts';
 import { parseChallenge } from './auth-challenge.ts';
 import type { Challenge } from './auth-challenge.ts';
-import { certificateError } from './certificate-errors.ts';
-import { reasonOf } from './http-io.ts';
-import type { HttpClient, HttpResponse } from './http-io.ts';
-import { documentBytesMax, errorBodyBytesMax, explanationOf, mediaTypes } from '#archive/images-io';
-import type { RegistryEndpoint } from './registry-config-io.ts';
-import { authorizationFor, basicOf } from './registry-tokens-io.ts';
+import { errorBodyBytesMax, explanationOf } from './error-body.ts';
+import { authorizationFor, basicOf } from './tokens-io.ts';
+import type { RegistryLogin } from './tokens-io.ts';
+
+/** An address of a registry or mirror. */
+export interface RegistryEndpoint extends Pick<HttpRequest, 'url' | 'trust' | 'isVerified'> {
+  /** HOST[:PORT] as in the image's name; shown to users. */
+  readonly host: string;
+}
 
 export interface RegistryClientOptions {
   readonly endpoint: RegistryEndpoint;
   /** The repository path from the image name, without host and tag. */
   readonly path: string;
-  readonly auth: RegistryAuth | undefined;
+  readonly auth: RegistryLogin | undefined;
+  /** Without `auth`: called only when the registry asks, since a credential helper may ask its user. */
+  readonly findAuth?: () => RegistryLogin | undefined;
   readonly http: HttpClient;
-  /** The first certificate folder, which errors refer to. */
-  readonly certificateFolder: string;
+  /** For errors: how to trust another CA, and the command that logs in. */
+  readonly advice: { readonly addAuthority: string; readonly login: string };
 }
 
 const manifestTypes = [
@@ -27,11 +34,12 @@ const manifestTypes = [
   mediaTypes.dockerManifest,
 ].join(', ');
 
-interface Request {
+export interface RegistryRequest {
   /** Default GET. */
-  readonly method?: 'HEAD';
+  readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Sent with POST. */
+  readonly body?: Uint8Array;
+  /** Sent with POST. Redirects are not followed, since it contains credentials. */
   readonly form?: URLSearchParams;
 }
 
@@ -50,9 +58,11 @@ export class TransientError extends Error {
 export class RegistryClient {
   readonly #options: RegistryClientOptions;
   #authorization = '';
+  #auth: RegistryLogin | undefined;
 
   constructor(options: RegistryClientOptions) {
     this.#options = options;
+    this.#auth = options.auth;
   }
 
   get host(): string {
@@ -61,7 +71,7 @@ export class RegistryClient {
 
   /** Resolves when the registry accepts the credentials. REGISTRY_UNAUTHORIZED, REGISTRY_UNAVAILABLE. */
   async check(signal: AbortSignal): Promise<void> {
-    const response = await this.#authorized('v2/', '', {}, signal);
+    const response = await this.send('/v2/', {}, signal, '');
     await this.#expect(response, [200]);
     response.discard();
   }
@@ -72,7 +82,7 @@ export class RegistryClient {
    */
   async digest(reference: string, signal: AbortSignal): Promise<string | undefined> {
     const request = { method: 'HEAD', headers: { accept: manifestTypes } } as const;
-    const response = await this.#get(`manifests/${reference}`, request, signal);
+    const response = await this.send(`manifests/${reference}`, request, signal);
     response.discard();
     const digest = String(response.headers['docker-content-digest']);
     return response.status === 200 && /^sha256:[0-9a-f]{64}$/.test(digest) ? digest : undefined;
@@ -85,12 +95,12 @@ export class RegistryClient {
     signal: AbortSignal,
   ): Promise<{ readonly bytes: Uint8Array; readonly mediaType: string }> {
     const headers = { accept: manifestTypes };
-    const response = await this.#get(`manifests/${reference}`, { headers }, signal);
+    const response = await this.send(`manifests/${reference}`, { headers }, signal);
     if (response.status === 404)
       throw new ClusterError(
         'IMAGE_NOT_FOUND',
         `image ${name} not found in registry ${this.host}: ` +
-          `check the name and tag${await this.#explanation(response)}`,
+          `check the name and tag${await this.explanation(response)}`,
         { details: { registry: this.host } },
       );
     await this.#expect(response, [200]);
@@ -103,9 +113,9 @@ export class RegistryClient {
   /** The blob's bytes from `offset` on. IMAGE_INVALID if the registry does not have it. */
   async *blob(digest: string, offset: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const headers: Record<string, string> = offset > 0 ? { range: `bytes=${offset}-` } : {};
-    const response = await this.#get(`blobs/${digest}`, { headers }, signal);
+    const response = await this.send(`blobs/${digest}`, { headers }, signal);
     if (response.status === 404) {
-      const said = await this.#explanation(response);
+      const said = await this.explanation(response);
       throw new ClusterError(
         'IMAGE_INVALID',
         `registry ${this.host} has a manifest for ${this.#options.path} but not its blob ${digest}${said}`,
@@ -126,44 +136,60 @@ export class RegistryClient {
     }
   }
 
-  #get(what: string, request: Request, signal: AbortSignal): Promise<HttpResponse> {
-    const { path } = this.#options;
-    return this.#authorized(`v2/${path}/${what}`, `repository:${path}:pull`, request, signal);
-  }
-
-  async #authorized(
-    what: string,
-    scope: string,
-    request: Request,
+  /**
+   * Logs in when challenged. `target`: relative to the repository, or an address that the registry has named. Rejects with
+   * a TransientError, REGISTRY_UNAUTHORIZED or REGISTRY_UNAVAILABLE, but not because of the status of the response.
+   */
+  async send(
+    target: string | URL,
+    request: RegistryRequest,
     signal: AbortSignal,
+    scope = `repository:${this.#options.path}:pull`,
   ): Promise<HttpResponse> {
-    const url = new URL(what, this.#options.endpoint.url);
-    const ask = async (): Promise<HttpResponse> => {
-      const response = await this.#send(url, request, this.#authorization, signal);
-      if (response.status !== 401 || response.url.origin === url.origin) return response;
-      // A challenge names the server that gets the password, so only the registry's own is answered.
-      response.discard();
-      throw new ClusterError(
-        'REGISTRY_UNAUTHORIZED',
-        `registry ${this.host} redirects to ${response.url.origin}, which asks for a login: ` +
-          'credentials are not sent to other hosts',
-        { details: { registry: this.host } },
-      );
-    };
-    const first = await ask();
+    const { endpoint, path, findAuth } = this.#options;
+    const url = new URL(target, new URL(`/v2/${path}/`, endpoint.url));
+    const first = await this.#ask(url, request, signal);
     if (first.status !== 401) return first;
-    const said = await this.#explanation(first);
+    const said = await this.explanation(first);
     const challenge = parseChallenge(first.headers['www-authenticate'] ?? '');
+    this.#auth ??= findAuth?.();
     // The token may have expired: retry once with a new one.
     const authorization = challenge && (await this.#login(challenge, scope, signal));
     if (authorization === undefined) throw this.#refused(said);
     this.#authorization = authorization;
-    return await ask();
+    return await this.#ask(url, request, signal);
+  }
+
+  /** For a plain web server, which gets the login without a challenge. */
+  download(url: URL, signal: AbortSignal): Promise<HttpResponse> {
+    this.#authorization = basicOf(this.#auth);
+    return this.#ask(url, {}, signal);
+  }
+
+  async #ask(url: URL, request: RegistryRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const { endpoint } = this.#options;
+    const { origin, protocol } = endpoint.url;
+    if (url.protocol === 'http:' && protocol === 'https:' && isVerifiedAt(endpoint.url, endpoint))
+      throw new ClusterError(
+        'REGISTRY_UNAVAILABLE',
+        `registry ${this.host} redirects to ${url.origin}, which does not use TLS`,
+      );
+    const authorization = url.origin === origin ? this.#authorization : '';
+    const response = await this.#send(url, request, authorization, signal);
+    if (response.status !== 401 || response.url.origin === origin) return response;
+    // A challenge names the server that gets the password, so only the registry's own is answered.
+    response.discard();
+    throw new ClusterError(
+      'REGISTRY_UNAUTHORIZED',
+      `registry ${this.host} redirects to ${response.url.origin}, which asks for a login: ` +
+        'credentials are not sent to other hosts',
+      { details: { registry: this.host } },
+    );
   }
 
   async #send(
     url: URL,
-    { method, headers = {}, form }: Request,
+    { method, headers = {}, body, form }: RegistryRequest,
     authorization: string,
     signal: AbortSignal,
   ): Promise<HttpResponse> {
@@ -172,7 +198,8 @@ export class RegistryClient {
     const all = authorization === '' ? headers : { ...headers, authorization };
     const request = { url, headers: all, trust, isVerified, signal };
     try {
-      return form === undefined ? await http.get(request, method) : await http.post(request, form);
+      if (form === undefined) return await http.follow(request, method, body);
+      return await http.send(request, 'POST', Buffer.from(form.toString()));
     } catch (error) {
       throw this.#connectionError(error, signal);
     }
@@ -183,24 +210,25 @@ export class RegistryClient {
     scope: string,
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const { auth, endpoint } = this.#options;
+    const { endpoint } = this.#options;
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
     const known = async (response: HttpResponse): Promise<HttpResponse> => {
       // OAuth2 rejects a refresh token with this status.
-      if (response.status === 400) throw this.#refused(await this.#explanation(response));
+      if (response.status === 400) throw this.#refused(await this.explanation(response));
       await this.#expect(response, [200]);
       return response;
     };
-    return await authorizationFor(challenge, scope, auth, {
+    return await authorizationFor(challenge, scope, this.#auth, {
       registry: this.host,
       isSecure: endpoint.url.protocol === 'https:',
       get: async (url, basic) => known(await this.#send(url, {}, basic, signal)),
-      post: async (url, form) => known(await this.#send(url, { form }, '', signal)),
+      post: async (url, form) => known(await this.#send(url, { form, headers }, '', signal)),
     });
   }
 
-  /** Consumes the response. */
-  async #explanation(response: HttpResponse): Promise<string> {
-    const { auth } = this.#options;
+  /** What the body of an error says, for the end of a message. Consumes the response. */
+  async explanation(response: HttpResponse): Promise<string> {
+    const auth = this.#auth;
     const sent = [basicOf(auth), this.#authorization].map((one) => one.replace(/^\w+ /, ''));
     const secrets = [auth?.password ?? '', auth?.identityToken ?? '', ...sent];
     return explanationOf(await response.excerpt(errorBodyBytesMax), secrets);
@@ -208,7 +236,7 @@ export class RegistryClient {
 
   async #expect(response: HttpResponse, statuses: readonly number[]): Promise<void> {
     if (statuses.includes(response.status)) return;
-    const said = await this.#explanation(response);
+    const said = await this.explanation(response);
     const { status } = response;
     if (status === 401 || status === 403) throw this.#refused(said);
     const after = Number(response.headers['retry-after'] ?? 0) * 1_000;
@@ -220,11 +248,11 @@ export class RegistryClient {
   }
 
   #refused(said: string): ClusterError {
-    const { path, auth } = this.#options;
+    const [{ path, advice }, auth] = [this.#options, this.#auth];
     const what = path === '' ? 'the login' : `access to ${path}`;
     const hint =
       auth === undefined
-        ? `check the name, or log in with 'tsctl login ${this.host}'`
+        ? `check the name, or log in with '${advice.login} ${this.host}'`
         : `check ${path === '' ? '' : 'the name and '}the ${describe(auth)}`;
     return new ClusterError(
       'REGISTRY_UNAUTHORIZED',
@@ -236,13 +264,15 @@ export class RegistryClient {
   #connectionError(error: unknown, signal: AbortSignal): unknown {
     signal.throwIfAborted();
     if (error instanceof ClusterError) return error;
-    const refused = certificateError(error, this.host, this.#options.certificateFolder);
-    if (refused !== undefined) return refused;
-    return new TransientError(reasonOf(error), 0, error);
+    const rejected = rejectedCertificate(error, 'registry', this.#options.advice.addAuthority);
+    if (rejected === undefined) return new TransientError(reasonOf(error), 0, error);
+    const text = `registry ${this.host} ${rejected.what}: ${rejected.remedy}`;
+    const details = { registry: this.host };
+    return new ClusterError('REGISTRY_UNAVAILABLE', text, { cause: error, details });
   }
 }
 
-function describe({ username, identityToken }: RegistryAuth): string {
+function describe({ username, identityToken }: RegistryLogin): string {
   if (identityToken !== '') return 'identity token';
   return `password of user ${username}`;
 }

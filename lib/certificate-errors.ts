@@ -1,5 +1,5 @@
 /** Errors for rejected registry and object store certificates, with remedies. Pure. */
-import { ClusterError, messageOf } from '#lib';
+import { messageOf } from './errors.ts';
 
 const unknownAuthority = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -42,22 +42,6 @@ export function rejectedCertificate(
     what: `has a certificate from an unknown authority (${plain(messageOf(error))})`,
     remedy: addAuthority,
   };
-}
-
-/** REGISTRY_UNAVAILABLE; undefined if `error` is not about a certificate. `folder`: the certs.d folder to recommend. */
-export function certificateError(
-  error: unknown,
-  registry: string,
-  folder: string,
-): ClusterError | undefined {
-  const addAuthority = `put its CA into ${folder}/${registry}/ca.crt on every node, or add it to the trust store of the hosts (update-ca-certificates)`;
-  const rejected = rejectedCertificate(error, 'registry', addAuthority);
-  if (rejected === undefined) return undefined;
-  const { what, remedy } = rejected;
-  return new ClusterError('REGISTRY_UNAVAILABLE', `registry ${registry} ${what}: ${remedy}`, {
-    cause: error,
-    details: { registry },
-  });
 }
 
 function namesIn(text: string): string {

@@ -1,5 +1,6 @@
 /** Selects the proxy for an address by the rules of HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Pure. */
-import { cidrContains, ClusterError, parseCidr, parseIpAddress } from '#lib';
+import { cidrContains, parseCidr, parseIpAddress } from './cidr.ts';
+import { ClusterError } from './errors.ts';
 
 export interface ProxySettings {
   /** For http addresses: `http://[USER:PASSWORD@]HOST:PORT`, also https, also without a scheme; empty = none. */

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { proxyFor, proxyFromEnvironment } from '#agent/images/proxy';
+import { proxyFor, proxyFromEnvironment } from '#lib';
 
 const via = (except: string, url: string): boolean =>
   proxyFor({ http: 'http://p:1', https: 'p:2', except }, new URL(url)) !== undefined;

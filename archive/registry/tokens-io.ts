@@ -1,10 +1,11 @@
 /** Builds the `Authorization` header for a registry from credentials and its challenge. */
 import { ClusterError } from '#lib';
-import type { RegistryAuth } from '#proto';
 import * as v from 'valibot';
 import { tokenUrl } from './auth-challenge.ts';
 import type { Challenge } from './auth-challenge.ts';
-import type { HttpResponse } from './http-io.ts';
+import type { HttpResponse } from '#lib/http-client-io';
+
+export type RegistryLogin = Readonly<Record<'username' | 'password' | 'identityToken', string>>;
 
 /** Requests to a registry's token server. They throw unless the status is 200. */
 export interface TokenCall {
@@ -24,7 +25,7 @@ const tokenBytesMax = 1 << 20;
 const clientId = 'tessera';
 
 /** Empty without a user name. */
-export function basicOf(auth: RegistryAuth | undefined): string {
+export function basicOf(auth: RegistryLogin | undefined): string {
   if (auth === undefined || auth.username === '' || auth.identityToken !== '') return '';
   return `Basic ${Buffer.from(`${auth.username}:${auth.password}`).toString('base64')}`;
 }
@@ -36,7 +37,7 @@ export function basicOf(auth: RegistryAuth | undefined): string {
 export async function authorizationFor(
   challenge: Challenge,
   scope: string,
-  auth: RegistryAuth | undefined,
+  auth: RegistryLogin | undefined,
   call: TokenCall,
 ): Promise<string | undefined> {
   const basic = basicOf(auth);

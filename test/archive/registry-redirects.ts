@@ -1,21 +1,22 @@
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { RegistryAuth } from '#proto';
-import { HttpClient } from '#agent/images/http-io';
-import { RegistryClient } from '#agent/images/registry-client-io';
-import { makeCertificate } from '#test/_support/certificates';
-import { refusal } from '#test/_support/control';
-import { redirectTo, startRegistry } from '#test/_support/tiny-registry';
+import { HttpClient } from '#lib/http-client-io';
+import { RegistryClient } from '#archive/registry-io';
+import { makeCertificate } from '../_support/certificates.ts';
+import { refusal } from '../_support/control.ts';
+import { redirectTo, startRegistry } from '../_support/tiny-registry.ts';
 
 const { signal } = new AbortController();
 const login = { kind: 'token', username: 'ann', password: 'secret' } as const;
+const advice = { addAuthority: '', login: 'tsctl login' };
 
 function clientOf(t: ExecutionContext, address: string, auth: RegistryAuth): RegistryClient {
   const http = new HttpClient();
   t.teardown(() => http.close());
   const url = new URL(address);
   const endpoint = { host: url.host, url, trust: undefined, isVerified: false };
-  return new RegistryClient({ endpoint, path: 'team/web', auth, http, certificateFolder: '' });
+  return new RegistryClient({ endpoint, path: 'team/web', auth, http, advice });
 }
 
 for (const [what, auth] of [
