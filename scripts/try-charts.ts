@@ -7,7 +7,7 @@ import { existsSync, globSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { UsageErrors, messageOf } from '#lib';
-import { openChart } from '#cli/chart/open-chart';
+import { openChart } from '#client/checkout/open-chart-io';
 import { chartEnvironment } from '#cli/chart/value-flags';
 import { readChartYaml } from '#spec/chart/chart';
 import { checkValues } from '#spec/chart/check-values';

@@ -8,8 +8,10 @@ import { UsageError } from '#lib';
 import type { Cli } from '#cli/cli';
 import { readProject } from '#spec/compose/index';
 import type { ProjectFiles } from '#spec/compose/index';
-import { readStack } from '#cli/stack/read-stack';
-import { projectFiles } from '#cli/stack/project-files-io';
+import { readStack } from '#client/checkout/read-stack';
+import { projectFiles } from '#client/checkout/project-files-io';
+import { frontEnd } from '#cli/front-end';
+import { projectRequest } from '#cli/stack/project-flags';
 
 const { signal } = new AbortController();
 const disk = projectFiles(signal);
@@ -43,7 +45,10 @@ async function judge(path: string, text: string): Promise<Verdict> {
     isNormal = true;
     const terminal = { err: (warning: string) => remarks.push(warning.trim()) };
     const cli = { env, signal, terminal } as unknown as Cli;
-    await readStack(cli, undefined, { composeFile: [path], profile: ['*'] });
+    await readStack(
+      frontEnd(cli),
+      projectRequest(cli, undefined, { composeFile: [path], profile: ['*'] }),
+    );
   } catch (error) {
     const cause = error instanceof UsageError ? error.message : `defect: ${String(error)}`;
     remarks.push(`refused: ${cause}`);

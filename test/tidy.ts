@@ -34,7 +34,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   raft: [],
   scheduler: ['lib', 'proto', 'spec'],
   spec: ['lib', 'proto'],
-  client: ['lib', 'proto', 'spec'],
+  client: ['lib', 'archive', 'proto', 'spec'],
   manager: ['lib', 'proto', 'raft', 'scheduler', 'spec'],
   gateway: ['lib', 'archive', 'proto', 'spec', 'client'],
   agent: ['lib', 'archive', 'proto', 'spec'],
@@ -173,6 +173,7 @@ test('the test of another front end loads nothing of cli', (t) => {
   const loaded = new Set(['test/client/front-end.ts']);
   for (const file of loaded) for (const one of importsOf(file)) loaded.add(fileOf(one) ?? file);
   t.true(loaded.has('client/stack/follow-stack.ts'));
+  t.true(loaded.has('client/checkout/build-images-io.ts'));
   t.deepEqual(
     [...loaded].filter((file) => moduleOf(file) === 'cli'),
     [],
@@ -252,6 +253,8 @@ test('spec and client name no flags, except in whole tsctl commands', (t) => {
   const ofManagers = /^spec\/(?:catalogue\/|validation\/|template\/task-templates)/;
   const wrong = portable
     .filter((file) => !ofManagers.test(file) && !isAdapter(file))
+    // These are the flags of image builders.
+    .filter((file) => file !== 'client/checkout/build-arguments.ts')
     .flatMap((file) => {
       const code = codeOf(file).replace(/'tsctl [^']*'/g, '');
       return (code.match(/['"` ]--(?:[a-z][a-z-]*(?![\w.-])|\$\{)/g) ?? []).map(

@@ -1,8 +1,8 @@
 /** Pushes charts to OCI registries and pulls them, in Helm's format. */
-import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { ClusterError } from '#lib';
-import { chartBytesMax } from './chart-folder-io.ts';
+import { digestOf } from '#archive/images-io';
+import { chartBytesMax } from '#client/checkout/chart-folder-io';
 import type { ChartMetadata } from '#spec/chart/chart';
 import { isExact, newestTag, parseReference, tagOf } from '#spec/chart/registry-reference';
 import type { ChartReference } from '#spec/chart/registry-reference';
@@ -17,16 +17,16 @@ const descriptorSchema = v.object({ mediaType: v.string(), digest: v.string(), s
 const manifestSchema = v.object({ layers: v.array(descriptorSchema) });
 const tagsSchema = v.object({ tags: v.nullable(v.array(v.string())) });
 
-export const digestOf = (bytes: Uint8Array): string =>
-  `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
-
 const nameOf = ({ host, path }: ChartReference): string => `${host}/${path}`;
 
 function unexpected(at: ChartReference, { status, explanation }: RegistryResponse): ClusterError {
   if (status === 404)
     return new ClusterError('NOT_FOUND', `${nameOf(at)}: not found${explanation}`);
   if (status === 401 || status === 403)
-    return new ClusterError('REGISTRY_UNAUTHORIZED', `${nameOf(at)}: access denied: run 'docker login ${at.host}' first${explanation}`);
+    return new ClusterError(
+      'REGISTRY_UNAUTHORIZED',
+      `${nameOf(at)}: access denied: run 'docker login ${at.host}' first${explanation}`,
+    );
   return new ClusterError(
     'REGISTRY_UNAVAILABLE',
     `${nameOf(at)}: the registry responded with ${status}${explanation}`,

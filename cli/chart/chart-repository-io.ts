@@ -2,11 +2,12 @@
 import * as v from 'valibot';
 import { ClusterError, UsageError, hasCode } from '#lib';
 import { readTextFile } from '#lib/text-file-io';
+import { digestOf } from '#archive/images-io';
 import { readChartYaml } from '#spec/chart/chart';
 import { findInIndex } from '#spec/chart/repository-index';
 import { helmRepositoriesFile } from '../platform.ts';
-import { chartBytesMax } from './chart-folder-io.ts';
-import { digestOf, pullChart } from './chart-registry-io.ts';
+import { chartBytesMax } from '#client/checkout/chart-folder-io';
+import { pullChart } from './chart-registry-io.ts';
 import type { PulledChart } from './chart-registry-io.ts';
 import { RegistryConnection } from './registry-request-io.ts';
 import type { Login, RegistryAccess } from './registry-request-io.ts';
@@ -61,10 +62,8 @@ async function download(
   access: RegistryAccess,
   login: Login | undefined,
 ): Promise<Uint8Array> {
-  const server = new RegistryConnection({ host: home.host, path: '' }, {
-    ...access,
-    isPlainHttp: home.protocol === 'http:',
-  });
+  const isPlainHttp = home.protocol === 'http:';
+  const server = new RegistryConnection({ host: home.host, path: '' }, { ...access, isPlainHttp });
   const { status, body } = await server.download(url, bytesMax, login);
   if (status === 200) return body;
   if (status === 404) throw new ClusterError('NOT_FOUND', `${shown(url)}: not found`);

@@ -6,8 +6,8 @@ import type { Cli } from '../cli.ts';
 import { readInput } from '../files/input-file-io.ts';
 import type { Chart } from '#spec/chart/chart';
 import type { PulledChart } from './chart-registry-io.ts';
-import { isInRepository, openChart } from './open-chart.ts';
-import type { ChartSource } from './open-chart.ts';
+import { isInRepository, openChart } from '#client/checkout/open-chart-io';
+import type { ChartSource } from '#client/checkout/open-chart-io';
 import type { Login, RegistryAccess } from './registry-request-io.ts';
 
 export interface SourceFlags {

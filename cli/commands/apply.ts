@@ -16,7 +16,7 @@ import type { WaitFlags } from '../service/progress/wait-flags.ts';
 import { readApplied, stackAfter } from '../stack/apply-manifests.ts';
 import type { ManifestFlags } from '../stack/apply-manifests.ts';
 import { awaitDeployment, deployStack, printChanges } from '../stack/deploy-stack.ts';
-import { looksLikeManifest, readManifestFiles } from '../stack/manifest-files-io.ts';
+import { looksLikeManifest, readManifestFiles } from '#client/checkout/manifest-files-io';
 import { withLogins } from '../stack/registry-logins.ts';
 
 interface Options extends WaitFlags, ManifestFlags, PlanFlags {

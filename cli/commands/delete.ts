@@ -13,7 +13,7 @@ import { addWaitFlags, timeoutOf } from '../service/progress/wait-flags.ts';
 import type { WaitFlags } from '../service/progress/wait-flags.ts';
 import { readApplied, stackAfter, titleOf } from '../stack/apply-manifests.ts';
 import type { AppliedStack, ManifestFlags } from '../stack/apply-manifests.ts';
-import { readManifestFiles } from '../stack/manifest-files-io.ts';
+import { readManifestFiles } from '#client/checkout/manifest-files-io';
 import { removeServices } from '../stack/remove-services.ts';
 
 interface Options extends WaitFlags, ManifestFlags {

@@ -1,6 +1,7 @@
 /** Progress of loading, pulling and removing images: one line per node and image. */
-import { ClusterError, humanBytes } from '#lib';
+import { humanBytes } from '#lib';
 import type { ImageProgress } from '#proto';
+import { followTransfer } from '#client/images/retry-transfer';
 import type { Cli } from '../cli.ts';
 import { redrawn } from '../output/safe-terminal.ts';
 import { truncated } from '../output/table.ts';
@@ -16,35 +17,26 @@ export function imageLine(progress: ImageProgress): string {
   return `${where}${image} ${progress.status || (progress.isDone ? 'done' : 'working')}${size}`;
 }
 
-/**
- * Shows progress on a terminal, and only final states on a pipe. Rejects with UNAVAILABLE at the end if a node failed.
- */
-export async function showImageProgress(
-  cli: Cli,
-  answers: AsyncIterable<ImageProgress>,
-  isQuiet: boolean,
-): Promise<void> {
+/** Shows progress on a terminal, and only final states on a pipe. */
+export function imageDisplay(cli: Cli, isQuiet: boolean): (progress: ImageProgress) => void {
   const lines = new Map<string, string>();
   let drawn = 0;
-  const failed = new Map<string, string>();
-  for await (const progress of answers) {
-    const node = progress.nodeHostname || progress.nodeId;
-    if (progress.error !== '') failed.set(node, progress.error);
-    // The node succeeded after the transfer was restarted.
-    else if (progress.isDone) failed.delete(node);
-    if (isQuiet) continue;
-    const line = truncated(imageLine(progress), cli.terminal.columns - 1);
+  return (progress) => {
+    if (isQuiet) return;
     if (!cli.terminal.isTty) {
       if (progress.isDone || progress.error !== '') cli.terminal.out(`${imageLine(progress)}\n`);
-      continue;
+      return;
     }
+    const line = truncated(imageLine(progress), cli.terminal.columns - 1);
     lines.set(`${progress.nodeId} ${progress.isDone ? progress.image : ''}`, line);
     if (progress.isDone) lines.delete(`${progress.nodeId} `);
     cli.terminal.out(redrawn(drawn, [...lines.values()]));
     drawn = lines.size;
-  }
-  const last = [...failed].at(-1);
-  if (last === undefined) return;
-  const which = failed.size === 1 ? 'one node' : `${failed.size} nodes`;
-  throw new ClusterError('UNAVAILABLE', `${which} failed: ${last.join(': ')}`);
+  };
 }
+
+export const showImageProgress = (
+  cli: Cli,
+  answers: AsyncIterable<ImageProgress>,
+  isQuiet: boolean,
+): Promise<void> => followTransfer(answers, imageDisplay(cli, isQuiet));

@@ -8,13 +8,14 @@ import { ClusterError } from '#lib';
 import { systemClock } from '#lib/clock-io';
 import { ControlService, FindImageLayersResponse, ImageProgress } from '#proto';
 import type { LoadImageRequest } from '#proto';
-import { buildCommand } from '#cli/image/build/build-arguments';
-import type { BuildRequest } from '#cli/image/build/build-arguments';
-import { buildImages } from '#cli/image/build/build-images';
+import { buildCommand } from '#client/checkout/build-arguments';
+import type { BuildRequest } from '#client/checkout/build-arguments';
+import { buildImages } from '#client/checkout/build-images-io';
 import type { Cli } from '#cli/cli';
 import type { ComposeBuild, ComposeProject, ComposeService } from '#spec/compose/model';
 import { archiveAs } from '#test/_support/archive-styles';
 import { FakeDaemon } from '#test/_support/fake-cli';
+import { frontEnd } from '#cli/front-end';
 import { busyboxImage } from '../../scripts/busybox-image.ts';
 import { buildImage, ociArchive } from '../../scripts/image-archive.ts';
 
@@ -125,7 +126,7 @@ async function machine(t: ExecutionContext, programs: Readonly<Record<string, st
     env: { PATH: `${folder}:/usr/bin:/bin`, TMPDIR: folder, ...env },
     connect: () => Promise.resolve(daemon.connection()),
   } as unknown as Cli;
-  return { cli, daemon, folder, err: () => err };
+  return { cli: frontEnd(cli), daemon, folder, err: () => err };
 }
 
 const service = (build: ComposeBuild, image?: string): ComposeService => ({
@@ -232,12 +233,10 @@ test('buildah builds and pushes an image, and the same one again from unchanged 
     dockerfile_inline: 'FROM localhost/base:1\nCOPY page /page\nRUN cat /page > /copy\n',
   };
   const project = { name: 'shop', services: { web: service(build) } };
-  const images = await buildImages(cli, project, ['web'], { isQuiet: true }).catch(
-    (error: unknown) => {
-      t.log(err());
-      throw error;
-    },
-  );
+  const images = await buildImages(cli, project, ['web']).catch((error: unknown) => {
+    t.log(err());
+    throw error;
+  });
   t.is(images.get('web')?.digest, 'sha256:1');
   const asked = daemon.requests.filter(({ path }) => path.endsWith('FindImageLayers'));
   const layers = asked.flatMap(({ request: one }) => (one as { digests: string[] }).digests);
@@ -248,7 +247,7 @@ test('buildah builds and pushes an image, and the same one again from unchanged 
       encoding: 'utf8',
     }).stdout;
   const first = imageId();
-  await buildImages(cli, project, ['web'], { isQuiet: true });
+  await buildImages(cli, project, ['web']);
   t.regex(first, /^[0-9a-f]{12}$/m);
   t.is(imageId(), first);
 });

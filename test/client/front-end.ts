@@ -1,19 +1,26 @@
 /** What a front end other than tsctl does, against a daemon in this process. test/tidy.ts checks that cli/ is not loaded. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
+import { readStack } from '#client/checkout/read-stack';
 import { connectTo } from '#client/client-io';
 import type { Connection } from '#client/connection';
+import type { FrontEnd } from '#client/front-end';
 import { listTasks } from '#client/lists';
 import { deploymentFailure, startDeployment } from '#client/stack/deploy-stack';
 import { followStack } from '#client/stack/follow-stack';
 import { systemClock } from '#lib/clock-io';
-import { TaskState } from '#proto';
+import { ControlService, ImageProgress, TaskState } from '#proto';
 import type { StackSpec } from '#proto';
 import { readChart } from '#spec/chart/chart';
 import { prepareRelease } from '#spec/chart/release-spec';
 import { convertProject } from '#spec/compose/convert/stack-spec';
 import { readFiles } from '../_support/compose.ts';
 import { cluster } from '../_support/daemon-cluster.ts';
+import { busyboxImage } from '../../scripts/busybox-image.ts';
+import { buildImage, ociArchive } from '../../scripts/image-archive.ts';
 
 const context = { clock: systemClock(), signal: new AbortController().signal };
 
@@ -65,6 +72,55 @@ test('a Compose file and a chart are converted, deployed and followed until thei
     'blog_web.3',
     'shop_web.1',
     'shop_web.2',
+  ]);
+});
+
+test('a checkout is converted with its local files, and its image is built and sent', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'tessera-checkout-'));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const files = {
+    'compose.yaml': `services:
+  web: { build: ., volumes: ['./site.conf:/etc/site.conf:ro'], environment: [ZONE] }
+  db: { build: ., image: db }`,
+    '.env': 'ZONE=a',
+    'site.conf': 'root /srv;',
+    'web.tar': await ociArchive([await buildImage(busyboxImage(['shop-web:latest']))]),
+    docker: `#!/bin/sh\n[ "$1 $2" != "image save" ] || /bin/cp ${folder}/web.tar "$4"`,
+  };
+  for (const [name, data] of Object.entries(files))
+    writeFileSync(join(folder, name), data, { mode: 0o755 });
+  const [daemon] = await cluster(t, []);
+  const real = connectTo({ host: `unix://${daemon.socket}` });
+  t.teardown(() => real.close());
+  const digest = `sha256:${'1'.repeat(64)}`;
+  // The daemon's runtime is simulated, and stores no images.
+  const connection: Connection = Object.assign(Object.create(null) as Connection, {
+    call: real.call.bind(real),
+    async *exchange(method: unknown) {
+      t.is(method, ControlService.loadImage);
+      yield ImageProgress.create({ image: 'shop-web', digest, isDone: true });
+    },
+  });
+  const seen: string[] = [];
+  const front: FrontEnd = {
+    ...context,
+    env: { PATH: folder },
+    nameOf: (setting) => `<${setting}>`,
+    connect: () => Promise.resolve(connection),
+    warn: (text) => void seen.push(text),
+    report: ({ kind }) => void seen.push(kind),
+  };
+  const request = { name: 'shop', folder, files: [], env: {}, envFiles: [], profiles: [] };
+
+  const { spec } = await readStack(front, request, { isAll: false });
+
+  t.like(spec.services.find(({ name }) => name === 'shop_web')?.task?.containers, [
+    { image: `shop-web@${digest}`, env: ['ZONE=a'], configs: [{ target: '/etc/site.conf' }] },
+  ]);
+  t.is(new TextDecoder().decode(spec.configs[0]?.data), 'root /srv;');
+  t.deepEqual(seen.slice(-4), [
+    'service db: using image db from the registry; use <build> to build it locally',
+    ...['build', 'send', 'progress'],
   ]);
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import fc from 'fast-check';
-import { openChart } from '#cli/chart/open-chart';
+import { openChart } from '#client/checkout/open-chart-io';
 import { chartEnvironment } from '#cli/chart/value-flags';
 import type { Chart } from '#spec/chart/chart';
 import { parseYaml, readPlainValues } from '#spec/chart/chart-functions-io';

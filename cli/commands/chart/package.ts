@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { packChart } from '../../chart/chart-archive-io.ts';
+import { packChart } from '#client/checkout/chart-archive-io';
 import { writeArchive } from '../../chart/chart-files-io.ts';
 import { withVersions } from '#spec/chart/chart';
 import { addRegistryFlags, openSource } from '../../chart/source-flags.ts';

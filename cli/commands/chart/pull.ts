@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { unpackChart } from '../../chart/chart-archive-io.ts';
+import { unpackChart } from '#client/checkout/chart-archive-io';
 import { writeArchive, writeChartFolder } from '../../chart/chart-files-io.ts';
 import { readChart } from '#spec/chart/chart';
 import { addSourceFlags, pullSource, sourceOf } from '../../chart/source-flags.ts';

@@ -1,5 +1,5 @@
-import { packChart, unpackChart } from '../../chart/chart-archive-io.ts';
-import { chartBytesMax } from '../../chart/chart-folder-io.ts';
+import { packChart, unpackChart } from '#client/checkout/chart-archive-io';
+import { chartBytesMax } from '#client/checkout/chart-folder-io';
 import { isFolder } from '../../chart/chart-files-io.ts';
 import { pushChart } from '../../chart/chart-registry-io.ts';
 import { readChart } from '#spec/chart/chart';

@@ -5,7 +5,8 @@ import { ControlService, LoadImageHeader, LoadImageRequest } from '#proto';
 import type { CommandModule } from '../../command.ts';
 import { addExamples, collect } from '../../flags/shared-flags.ts';
 import { showImageProgress } from '../../image/image-progress.ts';
-import { retryTransfer } from '../../image/retry-transfer.ts';
+import { retryTransfer } from '#client/images/retry-transfer';
+import { frontEnd } from '../../front-end.ts';
 
 interface Options {
   readonly node?: readonly string[];
@@ -39,7 +40,7 @@ export const command: CommandModule = {
     command.action(async (file: string | undefined, options: Options) => {
       const archive = await findArchive(file ?? options.input ?? '-');
       const connection = await cli.connect();
-      const answers = retryTransfer(cli, connection, {
+      const answers = retryTransfer(frontEnd(cli), connection, {
         what: `sending ${archive.name}`,
         onlyOnce: archive.isFile ? undefined : `${archive.name} cannot be read twice`,
         run: () =>

@@ -2,8 +2,9 @@ import { ControlService } from '#proto';
 import type { CommandModule } from '../../command.ts';
 import { addExamples, collect } from '../../flags/shared-flags.ts';
 import { showImageProgress } from '../../image/image-progress.ts';
-import { retryTransfer } from '../../image/retry-transfer.ts';
+import { retryTransfer } from '#client/images/retry-transfer';
 import { readRegistryAuth } from '../../image/registry-auth.ts';
+import { frontEnd } from '../../front-end.ts';
 
 interface Options {
   readonly node?: readonly string[];
@@ -30,7 +31,7 @@ export const command: CommandModule = {
       const auth = options.withRegistryAuth === true ? readRegistryAuth(image, cli.env) : undefined;
       const connection = await cli.connect();
       const request = { image, nodeRefs: options.node ?? [], auth };
-      const answers = retryTransfer(cli, connection, {
+      const answers = retryTransfer(frontEnd(cli), connection, {
         what: `pulling ${image}`,
         run: () => connection.stream(ControlService.pullImage, request, cli.signal),
       });

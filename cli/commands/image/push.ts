@@ -1,7 +1,8 @@
 import { UsageError } from '#lib';
 import type { CommandModule } from '../../command.ts';
 import { addExamples } from '../../flags/shared-flags.ts';
-import { pushArchiveFile, pushImage } from '../../image/push/push-image.ts';
+import { pushArchiveFile, pushImage } from '#client/images/push-image-io';
+import { frontEnd } from '../../front-end.ts';
 
 interface Options {
   readonly input?: string;
@@ -30,8 +31,9 @@ export const command: CommandModule = {
       const { input, name = '', quiet: isQuiet = false } = options;
       if ((image === undefined) === (input === undefined))
         throw new UsageError('specify either an IMAGE or an archive with --input');
-      if (input !== undefined) await pushArchiveFile(cli, input, name, { isQuiet });
-      else await pushImage(cli, image ?? '', { isQuiet, ...(name === '' ? {} : { name }) });
+      const front = frontEnd(cli, isQuiet);
+      if (input !== undefined) await pushArchiveFile(front, input, name);
+      else await pushImage(front, image ?? '', name === '' ? {} : { name });
     });
   },
 };

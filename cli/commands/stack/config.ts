@@ -9,16 +9,18 @@ import { parseChoice } from '#spec/scalars/choice';
 import { addExamples, ignoreRolesHelp } from '../../flags/shared-flags.ts';
 import { renderTable } from '../../output/table.ts';
 import { checkStack } from '#spec/compose/check-stack';
-import { addProjectFlags, convertFiles, readFiles } from '../../stack/read-stack.ts';
-import type { ProjectFlags } from '../../stack/read-stack.ts';
+import { addProjectFlags, projectRequest } from '../../stack/project-flags.ts';
+import { convertFiles, readFiles } from '#client/checkout/read-stack';
+import type { ProjectFlags } from '../../stack/project-flags.ts';
 import { shownStack } from '#client/stack/revisions';
 import type { ProjectFiles } from '#spec/compose/index';
 import type { Manifest } from '#spec/kubernetes/index';
 import { manifestStack, namespaceOf } from '../../stack/apply-manifests.ts';
-import { looksLikeManifest, readManifestFiles } from '../../stack/manifest-files-io.ts';
-import { projectFiles } from '../../stack/project-files-io.ts';
+import { looksLikeManifest, readManifestFiles } from '#client/checkout/manifest-files-io';
+import { projectFiles } from '#client/checkout/project-files-io';
 import { supportTables } from '#spec/compose/support';
 import type { Support } from '#spec/compose/support';
+import { frontEnd } from '../../front-end.ts';
 
 interface Options extends ProjectFlags {
   readonly format: string;
@@ -140,7 +142,7 @@ export const command: CommandModule = {
       }
       if (options.namespace !== undefined || options.ignoreRoles === true)
         throw new UsageError('--namespace and --ignore-roles are for Kubernetes manifests');
-      const read = await readFiles(cli, name, options, files);
+      const read = await readFiles(projectRequest(cli, name, options), files);
       const { services } = read.project;
       // Print even if the cluster cannot run the project: the error that follows explains why.
       if (options.quiet !== true && options.images !== true)
@@ -151,7 +153,7 @@ export const command: CommandModule = {
                 .join('')
             : projectText(read.project, format),
         );
-      const { spec, idle } = await convertFiles(cli, read);
+      const { spec, idle } = await convertFiles(frontEnd(cli), read);
       try {
         checkStack(read.project, spec);
       } catch (error) {

@@ -16,11 +16,14 @@ import type { PlanFlags } from '../../plan/plan-change.ts';
 import { deployStack } from '../../stack/deploy-stack.ts';
 import { withOnlyServices } from '#spec/compose/only-services';
 import { containerOf, editContainer } from '#spec/service/edit';
-import { addProjectFlags, readStack } from '../../stack/read-stack.ts';
-import type { ProjectFlags, ReadStack } from '../../stack/read-stack.ts';
+import { addProjectFlags, projectRequest } from '../../stack/project-flags.ts';
+import { readStack } from '#client/checkout/read-stack';
+import type { ProjectFlags } from '../../stack/project-flags.ts';
+import type { ReadStack } from '#client/checkout/read-stack';
 import { withLogins } from '../../stack/registry-logins.ts';
 import { hidingCredentials } from '../../output/hide-credentials.ts';
 import { valuesIn } from '#spec/plan/private-values';
+import { frontEnd } from '../../front-end.ts';
 
 interface Options extends ProjectFlags, PlanFlags {
   readonly build?: boolean;
@@ -125,14 +128,11 @@ async function describedStack(
   name: string | undefined,
   options: Options,
 ): Promise<ReadStack> {
-  const builds = {
-    isAll: options.build === true,
-    isQuiet: options.quiet === true,
-    only: options.only,
-  };
+  const builds = { isAll: options.build === true, only: options.only };
+  const [front, request] = [frontEnd(cli, options.quiet), projectRequest(cli, name, options)];
   // A saved plan must name the images that it will run.
   const isBuilding = !isPlanWanted(options) || options.planOut !== undefined;
-  const read = await readStack(cli, name, options, isBuilding ? builds : undefined);
+  const read = await readStack(front, request, isBuilding ? builds : undefined);
   const whole = isBuilding ? read.spec : await withCurrentImages(cli, read, builds.isAll);
   const spec = options.only === undefined ? whole : withOnlyServices(whole, '--only', options.only);
   return { ...read, spec: options.withRegistryAuth === true ? withLogins(cli, spec) : spec };

@@ -6,10 +6,12 @@ import { addDiffFlags, printDiff } from '../../output/redacted-diff.ts';
 import type { DiffFlags } from '../../output/redacted-diff.ts';
 import type { Described } from '../../output/yaml-diff.ts';
 import { countMax } from '#spec/service/settings/setting';
-import { addProjectFlags, readStack } from '../../stack/read-stack.ts';
-import type { ProjectFlags } from '../../stack/read-stack.ts';
+import { addProjectFlags, projectRequest } from '../../stack/project-flags.ts';
+import { readStack } from '#client/checkout/read-stack';
+import type { ProjectFlags } from '../../stack/project-flags.ts';
 import { listStackRevisions, readStackRevision, shownStack } from '#client/stack/revisions';
 import type { ShownRevision } from '#client/stack/revisions';
+import { frontEnd } from '../../front-end.ts';
 
 const describe = ({ info, spec }: ShownRevision): Described => ({
   title: `revision ${info.number}`,
@@ -64,7 +66,8 @@ export const command: CommandModule = {
           throw new UsageError(
             '--compose-file can be compared with only one revision: omit the second',
           );
-        const { spec, fileValues } = await readStack(cli, ref, options);
+        const request = projectRequest(cli, ref, options);
+        const { spec, fileValues } = await readStack(frontEnd(cli), request);
         const files = { title: options.composeFile.join(' '), value: shownStack(spec) };
         const before = await read(earlier);
         printDiff(cli, [describe(before), files], [...fileValues, ...before.hiddenValues], options);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { UsageError } from '#lib';
-import { projectFiles } from '#cli/stack/project-files-io';
+import { projectFiles } from '#client/checkout/project-files-io';
 
 test('files are read from disk: missing ones and folders are undefined, binary ones are rejected', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'compose-'));

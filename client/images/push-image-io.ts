@@ -1,26 +1,22 @@
 /** Pushes local images to the cluster: only the layers that no node has, and only once. */
 import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdtemp, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { ClusterError, hasCode, humanBytes } from '#lib';
+import { ClusterError, hasCode } from '#lib';
 import { familiarName, parseReference } from '#archive/images-io';
 import { systemRandom } from '#lib/random-io';
 import { ControlService, LoadImageHeader, LoadImageRequest } from '#proto';
 import type { ImageProgress } from '#proto';
-import type { Cli } from '../../cli.ts';
-import { showImageProgress } from '../image-progress.ts';
-import { retryTransfer } from '../retry-transfer.ts';
-import { partialArchive, readParts } from './archive-parts.ts';
-import type { OpenArchive } from './archive-parts.ts';
-import { saveLocalImage } from './local-image-io.ts';
+import type { FrontEnd } from '../front-end.ts';
+import { followTransfer, retryTransfer } from './retry-transfer.ts';
+import { partialArchive, readParts } from './archive-parts-io.ts';
+import type { OpenArchive } from './archive-parts-io.ts';
+import { saveLocalImage, withTemporaryFile } from './local-image-io.ts';
 
 /** Below the API limit of 1 MiB per chunk. */
 const chunkBytes = 512 << 10;
 
-export interface PushOptions {
-  readonly isQuiet?: boolean;
+interface PushOptions {
   /** Take the image from this tool: docker, podman or buildah. Default: the first that has it. */
   readonly tool?: string;
   /** The name in the cluster; default: the local one. */
@@ -37,15 +33,15 @@ export interface PushedImage {
 
 /** Pushes an image that docker, podman or buildah has on this machine. */
 export async function pushImage(
-  cli: Cli,
+  front: FrontEnd,
   image: string,
   options: PushOptions = {},
 ): Promise<PushedImage> {
   parseReference(image);
-  const [pushed] = await withTemporaryFile(cli, async (path) => {
-    await saveLocalImage(image, path, cli.env, cli.signal, options.tool);
+  const [pushed] = await withTemporaryFile(front.env, 'image.tar', async (path) => {
+    await saveLocalImage(image, path, front.env, front.signal, options.tool);
     const { name = image, fallbackName } = options;
-    const pushAs = (one: string) => pushArchive(cli, () => createReadStream(path), one, options);
+    const pushAs = (one: string) => pushArchive(front, () => createReadStream(path), one);
     return await pushAs(name).catch((error: unknown) => {
       const isNameRefused =
         hasCode(error, 'PERMISSION_DENIED') && error.details['field'] === 'name';
@@ -59,73 +55,53 @@ export async function pushImage(
 
 /** Pushes the images of an archive; `path` '-' = standard input. `name`: replaces the name of a single image. */
 export async function pushArchiveFile(
-  cli: Cli,
+  front: FrontEnd,
   path: string,
   name: string,
-  options: PushOptions = {},
 ): Promise<readonly PushedImage[]> {
   if (path !== '-') {
     const found = await stat(path).catch((error: unknown) => error as NodeJS.ErrnoException);
     if (!(found instanceof Error) && found.isFile())
-      return await pushArchive(cli, () => createReadStream(path), name, options);
+      return await pushArchive(front, () => createReadStream(path), name);
     const why = found instanceof Error ? (found.code ?? found.message) : 'not a regular file';
     const words = why === 'ENOENT' ? 'no such file' : why;
     throw new ClusterError('INVALID_ARGUMENT', `cannot read archive ${path}: ${words}`);
   }
   // The archive is read twice, so standard input is copied to a file first.
-  return await withTemporaryFile(cli, async (copy) => {
-    await pipeline(process.stdin, createWriteStream(copy), { signal: cli.signal });
-    return await pushArchive(cli, () => createReadStream(copy), name, options);
+  return await withTemporaryFile(front.env, 'image.tar', async (copy) => {
+    await pipeline(process.stdin, createWriteStream(copy), { signal: front.signal });
+    return await pushArchive(front, () => createReadStream(copy), name);
   });
 }
 
-async function withTemporaryFile<T>(cli: Cli, work: (path: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(join(cli.env['TMPDIR'] || tmpdir(), 'tsctl-image-'));
-  try {
-    return await work(join(folder, 'image.tar'));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
-}
-
 async function pushArchive(
-  cli: Cli,
+  front: FrontEnd,
   open: OpenArchive,
   name: string,
-  { isQuiet = false }: PushOptions,
 ): Promise<readonly PushedImage[]> {
   const random = systemRandom();
-  const parts = await readParts(open, name, random, cli.signal);
-  const connection = await cli.connect();
+  const parts = await readParts(open, name, random, front.signal);
+  const connection = await front.connect();
   const digests = parts.layers.map(({ digest }) => digest);
   const names = parts.plan.images.map((image) => familiarName(image.name)).join(' ');
   async function* run(): AsyncGenerator<ImageProgress> {
     const { digests: held } = await connection.call(ControlService.findImageLayers, { digests });
     const missing = parts.layers.filter(({ digest }) => !held.includes(digest));
-    const bytes = missing.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (!isQuiet)
-      cli.terminal.out(
-        `${names}: sending ${missing.length} of ${parts.layers.length} layers, ${humanBytes(bytes)}\n`,
-      );
+    const missingBytes = missing.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const counts = { layers: digests.length, missingLayers: missing.length, missingBytes };
+    front.report({ kind: 'send', images: names, ...counts });
     const wanted = new Set(missing.map(({ digest }) => digest));
-    const archive = partialArchive(open, parts, wanted, random, cli.signal);
-    yield* connection.exchange(ControlService.loadImage, requests(archive, name), cli.signal);
+    const archive = partialArchive(open, parts, wanted, random, front.signal);
+    yield* connection.exchange(ControlService.loadImage, requests(archive, name), front.signal);
   }
-  const answers = retryTransfer(cli, connection, { what: `sending ${names}`, run });
+  const answers = retryTransfer(front, connection, { what: `sending ${names}`, run });
   const pushed = new Map<string, PushedImage>();
-  await showImageProgress(cli, noted(answers, pushed), isQuiet);
+  await followTransfer(answers, (progress) => {
+    const { image, digest, isDone } = progress;
+    if (isDone && digest !== '' && !pushed.has(image)) pushed.set(image, { name: image, digest });
+    front.report({ kind: 'progress', progress });
+  });
   return [...pushed.values()];
-}
-
-async function* noted(
-  answers: AsyncIterable<ImageProgress>,
-  pushed: Map<string, PushedImage>,
-): AsyncGenerator<ImageProgress> {
-  for await (const progress of answers) {
-    const { image: name, digest, isDone } = progress;
-    if (isDone && digest !== '' && !pushed.has(name)) pushed.set(name, { name, digest });
-    yield progress;
-  }
 }
 
 async function* requests(

@@ -1,14 +1,12 @@
 /** Builds the images of Compose services with a local builder, and pushes them into the cluster. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFile } from 'node:fs/promises';
 import { ClusterError, UsageError } from '#lib';
-import type { Cli } from '../../cli.ts';
+import type { FrontEnd } from '../front-end.ts';
 import type { ComposeBuild, ComposeProject } from '#spec/compose/model';
 import { stackRegistry } from '#spec/validation';
-import { lastLine, runTool } from '../push/local-image-io.ts';
-import { pushImage } from '../push/push-image.ts';
-import type { PushedImage, PushOptions } from '../push/push-image.ts';
+import { lastLine, runTool, withTemporaryFile } from '../images/local-image-io.ts';
+import { pushImage } from '../images/push-image-io.ts';
+import type { PushedImage } from '../images/push-image-io.ts';
 import { buildCommand, serviceContext } from './build-arguments.ts';
 import type { BuilderName } from './build-arguments.ts';
 
@@ -25,14 +23,13 @@ export function imageOfService(
  * should run. FAILED_PRECONDITION if there is no builder, or a build fails: its output is shown.
  */
 export async function buildImages(
-  cli: Cli,
+  front: FrontEnd,
   project: ComposeProject,
   services: readonly string[],
-  options: PushOptions = {},
 ): Promise<ReadonlyMap<string, PushedImage>> {
   const order = inOrder(project, services);
   if (order.length === 0) return new Map();
-  const builder = await findBuilder(cli);
+  const builder = await findBuilder(front);
   const imageOf = (service: string): string => imageOfService(project, service);
   const images = Map.groupBy(order, ({ service }) => imageOf(service));
   for (const { service, build } of order) {
@@ -51,10 +48,10 @@ export async function buildImages(
   for (const [image, users] of images) {
     const [first] = users;
     if (first === undefined) continue;
-    await buildOne(cli, { ...first, builder, image, project, imageOf });
+    await buildOne(front, { ...first, builder, image, project, imageOf });
     const tool = builder.split(' ')[0] ?? builder;
     const fallbackName = `${stackRegistry}/${project.name}/${first.service}`.toLowerCase();
-    const pushed = await pushImage(cli, image, { ...options, tool, fallbackName });
+    const pushed = await pushImage(front, image, { tool, fallbackName });
     for (const { service } of users) built.set(service, pushed);
   }
   return built;
@@ -84,7 +81,7 @@ function inOrder(project: ComposeProject, services: readonly string[]): readonly
 }
 
 /** docker if its daemon responds, then podman, then buildah. */
-async function findBuilder({ env, signal }: Cli): Promise<BuilderName> {
+async function findBuilder({ env, signal }: FrontEnd): Promise<BuilderName> {
   const run = (...argv: readonly string[]) => runTool(argv, env, signal);
   const docker = await run('docker', 'version', '--format', '{{.Server.Version}}');
   if (docker.code === 0)
@@ -100,28 +97,24 @@ async function findBuilder({ env, signal }: Cli): Promise<BuilderName> {
 }
 
 async function buildOne(
-  cli: Cli,
+  front: FrontEnd,
   request: ServiceBuild & Omit<Parameters<typeof buildCommand>[0], 'inlineFile'>,
 ): Promise<void> {
   const { build, service, builder } = request;
-  const folder = await mkdtemp(join(cli.env['TMPDIR'] || tmpdir(), 'tsctl-build-'));
-  try {
-    const inlineFile =
-      build.dockerfile_inline === undefined ? undefined : join(folder, 'Dockerfile');
+  await withTemporaryFile(front.env, 'Dockerfile', async (path) => {
+    const inlineFile = build.dockerfile_inline === undefined ? undefined : path;
     if (inlineFile !== undefined) await writeFile(inlineFile, build.dockerfile_inline ?? '');
     const { argv } = buildCommand({ ...request, inlineFile });
-    cli.terminal.err(`Building ${request.image} with ${builder}\n`);
+    front.report({ kind: 'build', image: request.image, builder });
     // The provenance that buildx adds by default has the time of the build, so each build would get a new digest.
-    const env = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1', ...cli.env };
-    const { code, output } = await runTool(argv, env, cli.signal, (text) =>
-      cli.terminal.err(Buffer.from(text)),
+    const env = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1', ...front.env };
+    const { code, output } = await runTool(argv, env, front.signal, (bytes) =>
+      front.report({ kind: 'buildOutput', bytes }),
     );
     if (code === 0) return;
     throw new ClusterError(
       'FAILED_PRECONDITION',
       `failed to build the image for service ${service}: ${lastLine(output)}`,
     );
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }

@@ -1,7 +1,6 @@
-/** Reads the Compose files selected by the flags, and converts them to a stack. */
-import type { Command } from 'commander';
+/** Converts the Compose files of a checkout to a stack, with the files that they refer to and the images that they build. */
 import type { StackSpec } from '#proto';
-import type { Cli } from '../cli.ts';
+import type { FrontEnd } from '../front-end.ts';
 import { readProject } from '#spec/compose/index';
 import type {
   ComposeProject,
@@ -9,52 +8,25 @@ import type {
   ProjectFiles,
   ReadProject,
 } from '#spec/compose/index';
+import type { LoadRequest } from '#spec/compose/load/load-project';
 import { projectFiles } from './project-files-io.ts';
-import { collect, flagOf } from '../flags/shared-flags.ts';
 import type { SupportReport } from '#spec/compose/check-support';
 import { locatedInProject } from '#spec/compose/check-stack';
 import type { Sources } from '#spec/compose/convert/context';
 import { boundPaths, convertProject } from '#spec/compose/convert/stack-spec';
 import type { ConvertedStack } from '#spec/compose/convert/stack-spec';
-import { readDeployedStack } from '#client/stack/deployed-stack';
+import { readDeployedStack } from '../stack/deployed-stack.ts';
 import { runningKey } from '#spec/compose/convert/guests';
-import { readDeployedProxies } from '#client/stack/deployed-proxies';
+import { readDeployedProxies } from '../stack/deployed-proxies.ts';
 import { hasRouters } from '#spec/compose/traefik/labels';
 import { withUsedObjects } from '#spec/compose/used-objects';
-import { readLocalFile, workingFolder } from './local-files-io.ts';
-import { warner } from '../cli.ts';
+import { readLocalFile } from './local-files-io.ts';
 import type { LocalFile } from '#spec/compose/local-file';
 import { fullName } from '#spec/compose/only-services';
-import { buildImages, imageOfService } from '../image/build/build-images.ts';
-import { readDeployedSockets } from '#client/stack/deployed-sockets';
+import { buildImages, imageOfService } from './build-images-io.ts';
+import { readDeployedSockets } from '../stack/deployed-sockets.ts';
 import { mountsDockerSocket } from '#spec/compose/convert/docker-socket';
 import { credentialsIn, unlessPublic, valuesIn } from '#spec/plan/private-values';
-
-export interface ProjectFlags {
-  readonly composeFile?: readonly string[];
-  readonly envFile?: readonly string[];
-  readonly profile?: readonly string[];
-  readonly projectDirectory?: string;
-}
-
-export function addProjectFlags(command: Command): void {
-  command
-    .option(
-      '-c, --compose-file <file>',
-      "Compose file, or '-' for standard input; later files override earlier ones (repeatable; default: compose.yaml)",
-      collect,
-    )
-    .option(
-      '--env-file <file>',
-      'read variables from this file instead of .env (repeatable)',
-      collect,
-    )
-    .option('--profile <name>', 'enable the services in a profile (repeatable)', collect)
-    .option(
-      '--project-directory <dir>',
-      "base directory for relative paths (default: the first file's directory)",
-    );
-}
 
 type ClusterFacts = Pick<Sources, 'deployed' | 'proxies' | 'sockets'>;
 
@@ -71,18 +43,17 @@ export interface ReadStack {
   readonly located: (error: unknown) => unknown;
 }
 
-/** Converts the files for the cluster. `name` defaults to the project name. Without `builds`, images are only named, not built. */
+/** Converts the files for the cluster. Without `builds`, images are only named, not built. */
 export async function readStack(
-  cli: Cli,
-  name: string | undefined,
-  flags: ProjectFlags,
+  front: FrontEnd,
+  request: LoadRequest,
   builds?: BuildOptions,
 ): Promise<ReadStack> {
-  const read = await readFiles(cli, name, flags);
+  const read = await readFiles(request, projectFiles(front.signal));
   // Errors in the files are reported even if the cluster cannot be reached.
-  await convertedStack(cli, { ...read, project: withImageNames(read.project) }, {});
+  await convertedStack(front, { ...read, project: withImageNames(read.project) }, {});
   const hasBinds = boundPaths(read.project, read.isLocal).length > 0;
-  const connection = await cli.connect();
+  const connection = await front.connect();
   const cluster = {
     deployed: await readDeployedStack(connection, read.project.name, hasBinds),
     sockets: mountsDockerSocket(read.project)
@@ -92,45 +63,29 @@ export async function readStack(
       ? await readDeployedProxies(connection, read.project.name)
       : undefined,
   };
-  const result = await convertFiles(cli, read, cluster);
+  const result = await convertFiles(front, read, cluster);
   if (builds === undefined) return result;
   // Builds are slow, so they run only after the project has been validated.
-  const project = await withBuiltImages(cli, read.project, builds);
+  const project = await withBuiltImages(front, read.project, builds);
   if (project === read.project) return result;
-  return { ...result, spec: (await convertedStack(cli, { ...read, project }, cluster)).spec };
+  return { ...result, spec: (await convertedStack(front, { ...read, project }, cluster)).spec };
 }
 
 /** The project as the files describe it, whether or not a cluster can run it. */
-export async function readFiles(
-  cli: Cli,
-  name: string | undefined,
-  flags: ProjectFlags,
-  files: ProjectFiles = projectFiles(cli.signal),
-): Promise<ReadProject> {
-  const request = {
-    files: flags.composeFile ?? [],
-    folder: workingFolder(),
-    env: cli.env,
-    envFiles: flags.envFile ?? [],
-    nameOf: flagOf,
-    profiles: flags.profile ?? [],
-    ...(flags.projectDirectory === undefined ? {} : { projectFolder: flags.projectDirectory }),
-    ...(name === undefined ? {} : { name }),
-  };
+export async function readFiles(request: LoadRequest, files: ProjectFiles): Promise<ReadProject> {
   const read = await readProject(request, files);
   return { ...read, project: withUsedObjects(read.project) };
 }
 
 /** Images are only named, not built. Prints warnings; throws for features that a cluster does not support. */
 export async function convertFiles(
-  cli: Cli,
+  front: FrontEnd,
   read: ReadProject,
   cluster: ClusterFacts = {},
 ): Promise<ReadStack> {
   const named = { ...read, project: withImageNames(read.project) };
-  const { spec, warnings, idle } = await convertedStack(cli, named, cluster);
-  for (const message of [...read.warnings, ...warnings.map(read.withLocation)])
-    cli.terminal.err(`tsctl: warning: ${message}\n`);
+  const { spec, warnings, idle } = await convertedStack(front, named, cluster);
+  for (const message of [...read.warnings, ...warnings.map(read.withLocation)]) front.warn(message);
   const credentials = valuesIn(spec, credentialsIn(read.env));
   const fileValues = new Set([...read.fileValues, ...credentials]);
   const names = spec.services.map(({ name }) => name);
@@ -145,12 +100,12 @@ export async function convertFiles(
 }
 
 function convertedStack(
-  cli: Cli,
+  front: FrontEnd,
   read: ReadProject,
   cluster: ClusterFacts,
 ): Promise<ConvertedStack & SupportReport> {
-  const readFile = (path: string): Promise<LocalFile> => readLocalFile(path, cli.signal);
-  return convertProject(read, { readFile, ...cluster, nameOf: flagOf, warn: warner(cli) });
+  const readFile = (path: string): Promise<LocalFile> => readLocalFile(path, front.signal);
+  return convertProject(read, { readFile, ...cluster, nameOf: front.nameOf, warn: front.warn });
 }
 
 function withImages(
@@ -173,8 +128,7 @@ const withImageNames = (project: ComposeProject): ComposeProject =>
 interface BuildOptions {
   /** Also build images that have a name, and so may be in a registry. */
   readonly isAll: boolean;
-  readonly isQuiet: boolean;
-  /** As given with --only: the images of other services are only named. */
+  /** The names of services, with or without the stack's: the images of other services are only named. */
   readonly only?: readonly string[] | undefined;
 }
 
@@ -189,9 +143,9 @@ function isSelected(project: ComposeProject, key: string, only: readonly string[
 
 /** Images of services with `build`: built on this machine, and pushed into the cluster. */
 async function withBuiltImages(
-  cli: Cli,
+  front: FrontEnd,
   project: ComposeProject,
-  { isAll, isQuiet, only }: BuildOptions,
+  { isAll, only }: BuildOptions,
 ): Promise<ComposeProject> {
   const described = Object.entries(project.services).filter(
     ([key, { build }]) =>
@@ -200,12 +154,12 @@ async function withBuiltImages(
   const built = described.filter(([, { image }]) => isAll || image === undefined);
   for (const [key, { image = '' }] of described)
     if (!built.some(([other]) => other === key))
-      cli.terminal.err(
-        `tsctl: warning: service ${key}: using image ${image} from the registry; use --build to build it locally\n`,
+      front.warn(
+        `service ${key}: using image ${image} from the registry; use ${front.nameOf('build')} to build it locally`,
       );
   if (built.length === 0) return project;
   const keys = built.map(([key]) => key);
-  const pushed = await buildImages(cli, project, keys, { isQuiet });
+  const pushed = await buildImages(front, project, keys);
   return withImages(withImageNames(project), (key) => {
     const found = pushed.get(key);
     // Pinning the digest makes every image change update the service.

@@ -1,5 +1,8 @@
 /** Images in the stores of docker, podman and buildah on this machine. */
 import { spawn } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ClusterError } from '#lib';
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -69,6 +72,19 @@ export async function runTool(
     return { code, output };
   } finally {
     signal.removeEventListener('abort', stop);
+  }
+}
+
+export async function withTemporaryFile<T>(
+  env: Env,
+  name: string,
+  use: (path: string) => Promise<T>,
+): Promise<T> {
+  const folder = await mkdtemp(join(env['TMPDIR'] || tmpdir(), 'tsctl-image-'));
+  try {
+    return await use(join(folder, name));
+  } finally {
+    await rm(folder, { recursive: true, force: true });
   }
 }
 

@@ -1,7 +1,6 @@
 /** Reads the files that a stack refers to on the user's machine. */
 import { readdir, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import process from 'node:process';
 import { messageOf } from '#lib';
 import { readDataFile } from '#lib/text-file-io';
 import { limits } from '#spec/validation';
@@ -11,8 +10,6 @@ const fileBytesMax = limits.configBytesMax;
 /** Limits for a folder whose files are sent to the cluster. */
 const folderEntriesMax = 1_000;
 const folderBytesMax = 500_000;
-
-export const workingFolder = (): string => process.cwd();
 
 export async function readLocalFile(path: string, signal: AbortSignal): Promise<LocalFile> {
   try {
