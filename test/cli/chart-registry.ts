@@ -3,11 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import { pullChart } from '#cli/chart/chart-registry-io';
+import { pullChart, pushChart } from '#cli/chart/chart-registry-io';
 import { RegistryConnection } from '#cli/chart/registry-request-io';
 import type { RegistryAccess } from '#cli/chart/registry-request-io';
+import type { ChartMetadata } from '#spec/chart/chart';
 import { makeCertificate } from '#test/_support/certificates';
 import { refusal } from '#test/_support/control';
+import * as real from '#test/_support/real-registry';
 import { TinyProxy } from '#test/_support/tiny-proxy';
 import { redirectTo, startRegistry } from '#test/_support/tiny-registry';
 import type { TinyRegistry } from '#test/_support/tiny-registry';
@@ -17,10 +19,14 @@ const { signal } = new AbortController();
 const login = { kind: 'token', username: 'ann', password: 'secret' } as const;
 
 /** With docker's login for `host`. */
-function accessTo(t: ExecutionContext, host: string): RegistryAccess {
+function accessTo(
+  t: ExecutionContext,
+  host: string,
+  password: string = login.password,
+): RegistryAccess {
   const folder = mkdtempSync(join(tmpdir(), 'tessera-docker-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  const auths = { [host]: { auth: btoa(`${login.username}:${login.password}`) } };
+  const auths = { [host]: { auth: btoa(`${login.username}:${password}`) } };
   writeFileSync(join(folder, 'config.json'), JSON.stringify({ auths }));
   return { env: { DOCKER_CONFIG: folder }, signal };
 }
@@ -148,3 +154,26 @@ test('a reference with a digest gets that content or nothing', async (t) => {
   for (const other of [() => pull(`:2.0.0@${first}`), () => pull(`@${first}`, '2.0.0')])
     t.regex(await refusal(other()), /^IMAGE_INVALID: .*not the one in the reference/);
 });
+
+(real.whyNoRegistry() === undefined ? test : test.skip)(
+  "long: Docker's registry takes a chart and gives it back, with a login and its own CA",
+  async (t) => {
+    const registry = await real.startRegistry();
+    t.teardown(() => registry.stop());
+    const { host, password, caPem: ca } = registry;
+    const metadata = { name: 'web', version: '1.2.0', description: '' } as ChartMetadata;
+    const push = (access: RegistryAccess) =>
+      pushChart(Buffer.from('archive'), metadata, `oci://${host}/charts`, access);
+    t.regex(
+      await refusal(push({ ...accessTo(t, 'other.invalid'), ca })),
+      /^REGISTRY_UNAUTHORIZED: .*docker login/,
+    );
+    t.regex(await refusal(push({ ...accessTo(t, host), ca })), /^REGISTRY_UNAUTHORIZED: /);
+    const access = { ...accessTo(t, host, password), ca };
+    const other = { ...access, ca: makeCertificate('IP:127.0.0.1').ca };
+    t.regex(await refusal(push(other)), /unknown authority.*--ca-file/);
+    const { digest } = await push(access);
+    const pulled = await pullChart(`oci://${host}/charts/web`, '^1', access);
+    t.deepEqual([String(pulled.archive), pulled.digest], ['archive', digest]);
+  },
+);
