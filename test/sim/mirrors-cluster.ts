@@ -270,10 +270,16 @@ export class MirrorsCluster implements Surroundings {
   /** A task is replaced without waiting for one on another node: only the fencing keeps them apart. */
   #orchestrate(tx: WriteTransaction): void {
     const volume = tx.get('volume', volumeId);
-    if (volume === undefined || volume.nodeId === '') return;
+    if (volume === undefined) return;
     const { nodeId, epoch, sinceEpoch } = volume;
     const isStopping = isLeaving(volume) || volume.operation?.isStopping === true;
     const isReady = (id: string): boolean => tx.get('node', id)?.status?.state === NodeState.READY;
+    if (nodeId === '') {
+      // A search has found that the volume was never used. The ledger knows better, if it was.
+      const first = this.hosts.find(({ id }) => isReady(id));
+      if (first && volume.search === undefined) tx.update('volume', startEmpty(volume, first.id));
+      return;
+    }
     for (const task of [...tx.list('task')]) {
       const isOver =
         isStopping || task.nodeId !== nodeId || task.volumes[0]?.sinceEpoch !== sinceEpoch;

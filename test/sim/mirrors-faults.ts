@@ -167,7 +167,11 @@ export class MirrorFaults {
   #move({ id: nodeId }: MirrorsHost): void {
     this.#asUser(`move to ${nodeId}`, (volume) => {
       if (volume.move !== undefined) return abandonMove(volume);
-      if (nodeId === volume.nodeId || volume.isFresh || (volume.operation ?? volume.search))
+      if (
+        [nodeId, ''].includes(volume.nodeId) ||
+        volume.isFresh ||
+        (volume.operation ?? volume.search)
+      )
         return volume;
       const fields = { startedAtMs: this.#cluster.clock.now(), phase: VolumeMovePhase.AHEAD };
       return { ...volume, move: VolumeMove.create({ ...fields, nodeId, isRequested: true }) };
