@@ -80,11 +80,14 @@ export function diskOf(storage: VolumeStorage | undefined): VolumeDisk | undefin
   return storage && { sizeBytes: storage.sizeBytes, filesystem: storage.filesystem || 'btrfs' };
 }
 
-/** A disk that a node is to make, and whether the node needs DRBD for it. */
-export type NeededDisk = VolumeDisk & { readonly isMirrored?: true };
+/** A disk that a node is to make, and whether the node needs DRBD or NFS for it. */
+export type NeededDisk = VolumeDisk & { readonly isMirrored?: true; readonly isServed?: true };
 
-export const neededDisk = (disk: VolumeDisk, storage: VolumeStorage | undefined): NeededDisk =>
-  storage?.copies === 2 ? { ...disk, isMirrored: true } : disk;
+export const neededDisk = (disk: VolumeDisk, storage: VolumeStorage | undefined): NeededDisk => ({
+  ...disk,
+  ...(storage?.copies === 2 && { isMirrored: true }),
+  ...(storage?.access === 'many' && { isServed: true }),
+});
 
 export const hasSnapshots = ({ disk }: { readonly disk?: VolumeDisk | undefined }): boolean =>
   disk?.filesystem === 'btrfs';

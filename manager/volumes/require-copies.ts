@@ -5,6 +5,7 @@ import type { ServiceSpec, Volume, VolumeStorage } from '#proto';
 import { requireRange } from '#spec/validation';
 import type { ReadTransaction } from '../store/types.ts';
 import { mirrorObstacle } from '#spec/mirror-text';
+import { requireServable } from './served-volumes.ts';
 
 /** Why no volume can have two copies, or none on the node `homeId`; undefined if one can. A node that is down counts. */
 function copiesObstacle(tx: ReadTransaction, homeId = ''): string | undefined {
@@ -31,15 +32,18 @@ export function requireCopies(
   );
 }
 
-/** The same for the mounts of a service. `before`: its present spec. */
+/** The same for the mounts of a service, and for their access. `before`: its present spec. */
 export function requireMountCopies(
   tx: ReadTransaction,
   spec: ServiceSpec,
   before?: ServiceSpec,
 ): void {
-  const had = clusterMountsOf(before?.task).filter(({ storage }) => storage?.copies === 2);
-  for (const { source, storage } of clusterMountsOf(spec.task))
-    if (!had.some((one) => one.source === source)) requireCopies(tx, source, storage);
+  const earlier = clusterMountsOf(before?.task);
+  for (const { source, storage } of clusterMountsOf(spec.task)) {
+    const had = earlier.filter((one) => one.source === source).map((one) => one.storage);
+    if (!had.some((one) => one?.copies === 2)) requireCopies(tx, source, storage);
+    if (!had.some((one) => one?.access === 'many')) requireServable(tx, source, storage);
+  }
 }
 
 /** The settings of a new volume, with the cluster's default if they do not say how many copies it has. */

@@ -89,7 +89,7 @@ export class VolumeIndex {
     let neededBytes = 0;
     for (const name of names) {
       const claim = this.#claims.get(name.toLowerCase());
-      if (claim?.isServed === true && report?.canShare !== true)
+      if ((claim ?? created.get(name))?.isServed === true && report?.canShare !== true)
         return `node(s) lacked NFS for volume ${name}`;
       const disk = claim?.disk ?? created.get(name);
       const isSettled = this.get(name) !== undefined || claim?.nodeIds.includes(node.id) === true;
