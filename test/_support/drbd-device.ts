@@ -82,6 +82,8 @@ export class DrbdDevice {
   isFencing = true;
   /** For the next handshake only. */
   discards = false;
+  /** Its disk has failed in the moment before a resynchronization, and the kernel takes the older peer for up to date. */
+  hasStalePeer = false;
   socket: Socket | undefined;
   peer: DrbdDevice | undefined;
   readonly #options: DeviceOptions;
@@ -429,6 +431,7 @@ export class DrbdDevice {
     if (disk === UpToDate && (writesThrough || (hasLostPeer && (isPrimary || isPeerPrimary))))
       this.#beginGenerationOnce();
     const hasFailed = disk === Diskless && before.disk !== Diskless;
+    this.hasStalePeer ||= hasFailed && before.link === WFBitMapS;
     if (link >= WFReportParams && (hasFailed || isPrimary !== before.isPrimary))
       this.socket?.send((peer) =>
         peer.#set({ isPeerPrimary: isPrimary, ...(hasFailed && { peerDisk: Diskless }) }),

@@ -200,7 +200,8 @@ export class MirrorsHost {
     if (blocks === undefined || (!writer.isOnDrbd && disk.isFailing)) return this.#killTask();
     const block = random.below(blockCount);
     const value = ledger.nextValue(blocks[block] ?? 0);
-    const missing = ledger.missingIn(blocks);
+    // A known gap: docs/decisions/0011-fencing.md.
+    const missing = device?.hasStalePeer === true ? undefined : ledger.missingIn(blocks);
     const done = (result: WriteResult): void => {
       writer.isWriting = false;
       if (result === 'failed') writer.isDead = true;
