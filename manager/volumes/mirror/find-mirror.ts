@@ -29,11 +29,13 @@ export function findMirror(volume: Volume, nodes: readonly Node[]): FoundMirror 
     (heldCopy(volume, node)?.epoch ?? 0) > last.sinceEpoch;
   if (nodes.some(isLater)) return { kind: 'none' };
   // Hosts that have joined again have other ids, so the copies are matched by the ids that they have stored.
-  const peerOf = ({ peerId, nodeId }: Found): Found | undefined =>
-    all.find(
-      (one) => one.sinceEpoch === last.sinceEpoch && one.nodeId === peerId && one.peerId === nodeId,
-    );
-  const primary = last.isPrimary ? last : peerOf(last);
+  const namedBy = ({ peerId }: Found): readonly Found[] =>
+    all.filter((one) => one.sinceEpoch === last.sinceEpoch && one.nodeId === peerId);
+  const peerOf = (copy: Found): Found | undefined =>
+    namedBy(copy).find(({ peerId }) => peerId === copy.nodeId);
+  // A primary that is alone may not have heard of its new secondary yet.
+  const unaware = last.phase === MirrorPhase.ALONE ? namedBy(last)[0] : undefined;
+  const primary = last.isPrimary ? last : (peerOf(last) ?? unaware);
   const secondary = primary && peerOf(primary);
   // Only its own answer ends that phase, so the other copy cannot have taken over.
   const isAlone = last.phase === MirrorPhase.ALONE && (last.isPrimary || primary !== undefined);
