@@ -84,6 +84,9 @@ export function nextStep(order: MirrorOrder, copy: LocalCopy): Step {
     return stopStep(copy) ?? resetStep(order, copy);
   const wanted = heldFor(order, copy, held);
   if (JSON.stringify(wanted) !== JSON.stringify(held)) return { kind: 'store', held: wanted };
+  // It was mounted in the moment before its record was stored, so its writes would pass DRBD by.
+  const isBare = drbd === undefined && copy.isMounted && copy.isLinked;
+  if (isBare && wanted.isPrimary && mirror.phase === ALONE) return { kind: 'unwrap' };
   if (drbd === undefined) return { kind: 'up' };
   if (drbd.state === CopyState.FAILED) return failedStep(order, copy);
   const role = order.role === MirrorRole.PRIMARY ? primaryStep : secondaryStep;
