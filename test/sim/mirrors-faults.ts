@@ -52,7 +52,11 @@ export class MirrorFaults {
     this.#asUser(`copies ${copies}`, (volume) => {
       const { spec } = volume;
       return spec?.storage
-        ? { ...volume, spec: { ...spec, storage: { ...spec.storage, copies } } }
+        ? {
+            ...volume,
+            failedOperation: undefined,
+            spec: { ...spec, storage: { ...spec.storage, copies } },
+          }
         : volume;
     });
   }
