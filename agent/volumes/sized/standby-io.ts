@@ -22,7 +22,14 @@ import {
   writeState,
 } from '../volume-folder-io.ts';
 import { isInTheWay, receiving } from '../volume-state.ts';
-import { createDisk, growDisk, readDisk, removeDisk, renameDisk } from './disk-io.ts';
+import {
+  createDisk,
+  growDisk,
+  readDisk,
+  removeDisk,
+  renameDisk,
+  whileUnmounted,
+} from './disk-io.ts';
 import { headAmong, missingSnapshot, requireSnapshot, standbyFate } from './snapshot-rules.ts';
 import type { StandbyState } from './snapshot-rules.ts';
 import { baseOf, receiveSnapshots } from './snapshot-stream-io.ts';
@@ -170,6 +177,9 @@ export async function receiveStandby(
     }
     await writeStandby(path, { ...next, head });
     if (request.mode !== VolumeSendMode.FINAL) await deleteOthers(await Subvolumes.of(file), ids);
+    // Unmounting takes longer with every file that was written, and the last pass does it while the tasks are down.
+    if (request.mode === VolumeSendMode.AHEAD)
+      await whileUnmounted([file], () => Promise.resolve()).catch(() => undefined);
   } finally {
     await removeDisk(second);
   }
