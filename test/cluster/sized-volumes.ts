@@ -57,6 +57,16 @@ test('the volumes of a task get a snapshot together, and go back only together o
   await tsctl('volume snapshot rm db one');
   const kinds = await tsctl('volume snapshot ls --format {{.Kind}} db');
   t.is(kinds, 'restore\ndeployment\n');
+  await tsctl('volume snapshot create db two');
+  const restore = disks.sized.restoreSnapshot.bind(disks.sized);
+  disks.sized.restoreSnapshot = (request) =>
+    request.volume?.volumeId === ids[0]
+      ? Promise.reject(new ClusterError('DISK_FULL', 'too full'))
+      : restore(request);
+  t.regex(
+    await refusal('volume snapshot restore --all db@two'),
+    /restore --only wal@before-restore.*db was not restored: .*too full/s,
+  );
 });
 
 test('a folder gets a size, grows, never shrinks, and stays if its node has no room', async (t) => {

@@ -1,7 +1,7 @@
 /** The subvolumes at the top of a btrfs disk: `data`, and its snapshots. */
 import { access, chmod, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClusterError } from '#lib';
+import { ClusterError, hasCode } from '#lib';
 import { parseSnapshotId, snapshotsOf } from '#proto';
 import type { Snapshot } from '#proto';
 import { KeyedQueue } from '../keyed-queue.ts';
@@ -94,7 +94,12 @@ export class Subvolumes {
   /** Durable when it resolves. The id must be unused. */
   async take(id: string): Promise<void> {
     const argv = ['btrfs', 'subvolume', 'snapshot', '-r', this.data, this.pathOf(id)];
-    await runTool('taking a snapshot', argv);
+    await runTool('taking a snapshot', argv).catch((cause: unknown) => {
+      if (!hasCode(cause, 'DISK_FULL')) throw cause;
+      const text =
+        "the volume is too full for a snapshot, which backups, restores and deployments need too: grow it with 'tsctl volume update --size', or delete files or snapshots";
+      throw new ClusterError('DISK_FULL', text, { cause });
+    });
   }
 
   /** The kernel frees their space afterwards. */

@@ -153,6 +153,25 @@ test.serial(
   },
 );
 
+test.serial(
+  'long: a volume that is too full for a snapshot says so, and has one once it has grown',
+  async (t) => {
+    const host = new DiskHost(t);
+    const files = await host.create(btrfs);
+    sh(
+      files,
+      'for name in a b c; do head -c 300M /dev/zero 2>/dev/null >$name || :; sync -f .; done',
+    );
+    await t.throwsAsync(host.take(nextId('manual', 'one')), {
+      code: 'DISK_FULL',
+      message: /grow it/,
+    });
+    const disk = { ...btrfs, sizeBytes: 400 * mebibyte };
+    await host.volumes.sized.grow({ volume: dataAt(1), disk, isFinal: false });
+    await t.notThrowsAsync(host.take(nextId('manual', 'one')));
+  },
+);
+
 test.serial('long: a snapshot is refused while a subvolume would be left out', async (t) => {
   const host = new DiskHost(t);
   sh(await host.create(btrfs), 'mkdir a; btrfs subvolume create a/inner');

@@ -1,4 +1,4 @@
-import { UsageError } from '#lib';
+import { UsageError, hasCode } from '#lib';
 import { ControlService } from '#proto';
 import { nameOf } from '#client/lists';
 import type { CommandModule } from '../../../command.ts';
@@ -35,11 +35,26 @@ export const command: CommandModule = {
         includesOthers: options.all === true,
         isAlone: options.only === true,
       });
-      for (const volume of volumes) {
-        if (options.detach !== true) await awaitOperation(cli, connection, volume, 'restored');
-        cli.terminal.out(`${nameOf(volume)}\n`);
-      }
-      cli.terminal.err(`The data from before is kept as ${given.ref}@${replaced?.name}.\n`);
+      const restored: string[] = [];
+      const failures: unknown[] = [];
+      for (const volume of volumes)
+        try {
+          if (options.detach !== true) await awaitOperation(cli, connection, volume, 'restored');
+          restored.push(`${nameOf(volume)}@${replaced?.name}`);
+          cli.terminal.out(`${nameOf(volume)}\n`);
+        } catch (error) {
+          if (!hasCode(error, 'FAILED_PRECONDITION')) throw error;
+          failures.push(error);
+        }
+      if (failures.length === 0)
+        return cli.terminal.err(
+          `The data from before is kept as ${given.ref}@${replaced?.name}.\n`,
+        );
+      for (const ref of restored)
+        cli.terminal.err(
+          `The tasks now have data from different moments. To undo that, run 'tsctl volume snapshot restore --only ${ref}'.\n`,
+        );
+      throw failures[0];
     });
   },
 };
