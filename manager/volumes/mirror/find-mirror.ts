@@ -28,10 +28,10 @@ export function findMirror(volume: Volume, nodes: readonly Node[]): FoundMirror 
     mirrorCopy(volume, node) === undefined &&
     (heldCopy(volume, node)?.epoch ?? 0) > last.sinceEpoch;
   if (nodes.some(isLater)) return { kind: 'none' };
-  // Only a secondary without data has got a copy, and its primary is here to say so.
-  const isPeerHere = nodes.some(({ id }) => id === last.peerId);
-  if (isPeerHere && all.every(({ isPrimary, isComplete }) => !isPrimary && !isComplete))
-    return { kind: 'none' };
+  // The last mirror has no data yet, and its primary is here to say so.
+  const isPrimaryHere = last.isPrimary || nodes.some(({ id }) => id === last.peerId);
+  const hasData = all.some((one) => one.sinceEpoch === last.sinceEpoch && one.isComplete);
+  if (isPrimaryHere && !hasData) return { kind: 'none' };
   // Hosts that have joined again have other ids, so the copies are matched by the ids that they have stored.
   const namedBy = ({ peerId }: Found): readonly Found[] =>
     all.filter((one) => one.sinceEpoch === last.sinceEpoch && one.nodeId === peerId);
