@@ -169,9 +169,15 @@ function leftText(what: string, names: readonly string[], plural = `${what}s`): 
   return count === 0 ? [] : [`${count} ${count === 1 ? what : plural} left (${shown})`];
 }
 
-/** Prints the remaining tasks and volumes if their number has changed. */
+/** Prints the remaining tasks and volumes if their number has changed, and each new error of a move. */
 function report(cli: Cli, reported: Map<string, string>, left: Left): void {
   const { node, tasks, volumes, standbys } = left;
+  for (const volume of volumes) {
+    const error = volume.move?.error || volume.failedMoves.at(-1)?.error;
+    if (!error || reported.get(volume.id) === error) continue;
+    reported.set(volume.id, error);
+    warn(cli, [`volume ${volumeName(volume)} has not moved yet: ${error}`]);
+  }
   const counts = `${tasks.length}/${volumes.length}/${standbys.length}`;
   if (reported.get(node.id) === counts) return;
   reported.set(node.id, counts);

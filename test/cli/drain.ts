@@ -9,7 +9,7 @@ import {
 } from '#proto';
 import { CopyPhase, HeldCopy, NodeDescription, VolumeReport } from '#proto';
 import { ContainerSpec, TaskSpec, TaskStatus, Volume, VolumeSpec, VolumeStandby } from '#proto';
-import { NodeSpec, NodeState, TaskState, UpdateNodeResponse } from '#proto';
+import { NodeSpec, NodeState, TaskState, UpdateNodeResponse, VolumeMove } from '#proto';
 import type { Node, Task } from '#proto';
 import { whyLeft } from '#cli/node/drain';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
@@ -257,6 +257,16 @@ test('drain --wait succeeds only when the data has left too', async (t) => {
     return [volumeOn('host2')];
   };
   t.is((await tsctl(cluster.daemon, args, { signal: stop.signal })).code, 1);
+});
+
+test('drain --wait says once why a move fails', async (t) => {
+  const cluster = new Cluster(ACTIVE);
+  const move = VolumeMove.create({ nodeId: 'host3', error: 'too full' });
+  cluster.volumesAt = (look) => [look < 5 ? { ...volumeOn('host2'), move } : volumeOn('host3')];
+  t.like(await tsctl(cluster.daemon, ['node', 'drain', 'host2', '--wait']), {
+    code: 0,
+    err: 'tsctl: warning: volume db has not moved yet: too full\n',
+  });
 });
 
 test('a drain counts the copies that only the node knows of', async (t) => {
