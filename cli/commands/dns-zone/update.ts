@@ -49,6 +49,10 @@ export const command: CommandModule = {
       const connection = await cli.connect();
       const { zone } = await getZone(connection, zoneName(name));
       const old = zone?.spec ?? DnsZoneSpec.create();
+      if (zone?.isRemoving === true)
+        cli.terminal.err(
+          `tsctl: warning: DNS zone ${old.name} is being removed, and its records are deleted as soon as the provider answers\n`,
+        );
       const request = {
         spec: {
           ...withZoneFlags(old, options),
