@@ -67,21 +67,33 @@ export async function awaitHolder(
   }
 }
 
-/** Creates the addresses that the services ask for. Returns a warning for each that the cluster then lacks. */
+/** Those that the services ask for, and the cluster lacks. */
+export async function missingAddresses(
+  connection: Connection,
+  services: readonly ServiceSpec[],
+): Promise<ReadonlySet<string>> {
+  const wanted = new Set(
+    services.flatMap(({ labels }) => labels[addressesLabel]?.split(',') ?? []),
+  );
+  if (wanted.size === 0) return wanted;
+  const present = await listAddresses(connection).catch(() => []);
+  return wanted.difference(new Set(present.map(addressText)));
+}
+
+export const clusterWideText =
+  "it stays when the stack is removed, and the names in DNS zones point at the cluster's oldest address";
+
+/** Creates the addresses that the services ask for. Returns a warning for each, whether it was created or not. */
 export async function provideAddresses(
   connection: Connection,
   services: readonly ServiceSpec[],
 ): Promise<readonly string[]> {
-  const wanted = new Set(
-    services.flatMap(({ labels }) => labels[addressesLabel]?.split(',') ?? []),
-  );
-  if (wanted.size === 0) return [];
-  const present = new Set((await listAddresses(connection).catch(() => [])).map(addressText));
   const warnings: string[] = [];
-  for (const address of wanted.difference(present))
+  for (const address of await missingAddresses(connection, services))
     try {
       const spec = FloatingAddressSpec.create({ address });
       await connection.call(ControlService.createAddress, { spec }, createLimits);
+      warnings.push(`the floating address ${address} was created: ${clusterWideText}`);
     } catch (error) {
       if (hasCode(error, 'ALREADY_EXISTS')) continue;
       const why = hasCode(error, 'PERMISSION_DENIED')

@@ -4,6 +4,7 @@ import { ClusterError, UsageError } from '#lib';
 import { ChangePlan, ControlService, DeployStackRequest } from '#proto';
 import type { PlannedChange } from '#proto';
 import type { Cli } from '../cli.ts';
+import { clusterWideText, missingAddresses } from '#client/addresses';
 import type { Connection } from '#client/connection';
 import { writeOutputFile } from '#lib/output-file-io';
 import { addFormatFlag, formatOf, printValue } from '../output/format.ts';
@@ -77,6 +78,11 @@ export async function planDeployment(
   const deployStack = DeployStackRequest.create(request);
   const change = { request: { kind: 'deployStack', deployStack } } as const;
   await planChange(cli, connection, change, flags, hidden);
+  // The client creates them, so the managers' plan lacks them.
+  for (const address of await missingAddresses(connection, request.spec?.services ?? []))
+    cli.terminal.err(
+      `tsctl: warning: an admin's deployment without a saved plan would create the floating address ${address}: ${clusterWideText}\n`,
+    );
 }
 
 /** Prints what the change would do, and sets the exit code: 0 = no changes, 2 = changes. `hidden`: values that are not printed. */

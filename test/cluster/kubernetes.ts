@@ -95,6 +95,14 @@ function filesOf(t: ExecutionContext, files: Record<string, string>): (name: str
   return (name) => join(chart, name);
 }
 
+test('a dry run names the floating address that a load balancer asks for', async (t) => {
+  const spec =
+    'spec: {type: LoadBalancer, loadBalancerIP: 192.0.2.7, selector: {app: lb}, ports: [{port: 8099}]}';
+  const at = filesOf(t, { 'lb.yaml': deployment('lb') + object('Service', 'lb', spec) });
+  const { stderr } = await lab.tryTsctl(['apply', '-f', at('lb.yaml'), '-n', 'lb', '--dry-run']);
+  t.regex(stderr, /would create the floating address 192\.0\.2\.7/);
+});
+
 test('long: a second file adds to the first, until --prune', async (t) => {
   const at = filesOf(t, {
     'all/web.yaml':
