@@ -88,6 +88,16 @@ export class RowWriter {
     return seconds;
   }
 
+  /** Prints what pgbench reaches with one client that inserts a row in each transaction. */
+  async measure(title: string): Promise<void> {
+    await sql(this.#address, 'create table if not exists bench (n int)');
+    const script = `echo 'insert into bench values (1)' | pgbench -n -T 30 -f - -h ${this.#address} -U postgres postgres`;
+    const text = await must(outside('sh', '-c', script), { timeoutMs: 300_000 });
+    console.log(
+      `      pgbench with ${title}: ${/^tps = ([\d.]+)/m.exec(text)?.[1]} commits a second`,
+    );
+  }
+
   async #run(): Promise<void> {
     const { signal } = this.#abort;
     while (!signal.aborted) {

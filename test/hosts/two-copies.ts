@@ -168,10 +168,12 @@ export async function changeInUse(cluster: Cluster): Promise<void> {
   const pid = await primary.run('pid_of db');
   await tsctl('volume', 'update', '--size', '320M', 'db');
   await primary.run(`[ "$(df -m --output=size /proc/${pid}/root/db | tail -n 1)" -ge 320 ]`);
+  await cluster.writer.measure('two copies');
   await tsctl('volume', 'update', '--copies', '1', 'db');
   await retry(() =>
     secondary.run('if ls /var/lib/tessera/volumes/.cluster/*/_copy; then exit 1; fi'),
   );
+  await cluster.writer.measure('one copy');
   await tsctl('volume', 'update', '--detach', '--copies', '2', 'db');
   await awaitPair(cluster);
   await tsctl('volume', 'update', '--compare-every', '1h', 'db');
