@@ -120,11 +120,14 @@ function lossText(snapshot: ClusterSnapshot, task: Task, volume: Volume): string
   const name = volume.spec?.name ?? volume.id;
   const takeover = takeoverText(volume, contextOf(snapshot));
   if (takeover !== undefined) return `volume ${name} ${problem}: ${takeover}`;
+  const adoption = adoptionText(volume, contextOf(snapshot));
+  // On its node, the standby copy is the one that gets adopted.
+  const standbyId = adoption === undefined ? undefined : volume.standby?.nodeId;
   const copy = copiesOf(volume, nodes).find(
-    (one) => isComplete(one) && one.node.status?.state === NodeState.READY,
+    (one) =>
+      isComplete(one) && one.node.status?.state === NodeState.READY && one.node.id !== standbyId,
   );
   const host = copy && snapshot.nodeName(copy.node.id);
-  const adoption = adoptionText(volume, contextOf(snapshot));
   const ways = [
     remedy,
     adoption ??

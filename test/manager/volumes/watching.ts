@@ -106,6 +106,13 @@ test('why offers the standby copy of a lost node, and says when it is used by it
   t.regex(await say(failingOver, 'why pg'), /; the standby copy is used by itself once .* 1m$/m);
 });
 
+test('why offers no older copy on the node with the standby copy, since that one is adopted', async (t) => {
+  const both = reporting(nodeOf('n2'), [aStandbyCopy(), dataCopy(50)]);
+  const out = await say(await worldOf(pair(NodeState.DOWN).with(1, both), covered), 'why pg');
+  t.regex(out, /standby copy on n2/);
+  t.notRegex(out, /may be older/);
+});
+
 test('why tells of an operation that a task waits for, and of its failures', async (t) => {
   const kind = VolumeOperationKind.CLONE;
   const operation = VolumeOperation.create({ kind, isStopping: true, error: 'the source is away' });
