@@ -26,10 +26,16 @@ export class SimulatedLab {
   static async up(count: number): Promise<SimulatedLab> {
     const lab = new SimulatedLab(count);
     const owner = { teardown: (step: () => unknown) => void lab.#teardowns.push(step) };
-    for (const host of lab.hosts)
-      lab.#daemons.set(host, await TestDaemon.start(owner, host, nodeManager));
-    await lab.tsctl(['init', ...lab.#addressFlags('host1'), '--dispatcher-heartbeat', '20s']);
-    for (const host of lab.hosts.slice(1)) await lab.join(host);
+    try {
+      for (const host of lab.hosts)
+        lab.#daemons.set(host, await TestDaemon.start(owner, host, nodeManager));
+      await lab.tsctl(['init', ...lab.#addressFlags('host1'), '--dispatcher-heartbeat', '20s']);
+      for (const host of lab.hosts.slice(1)) await lab.join(host);
+    } catch (error) {
+      // Its daemons would keep the test file from ending.
+      await lab.close();
+      throw error;
+    }
     return lab;
   }
 

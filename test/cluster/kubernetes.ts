@@ -554,8 +554,8 @@ test('long: a clone takes the files of its original, and a release keeps its nam
       'name: "{{ .Release.Name }}-web"',
     ),
   });
-  await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'site']);
-  await lab.tsctl(['stack', 'clone', 'site', 'trial']);
+  await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'store']);
+  await lab.tsctl(['stack', 'clone', 'store', 'trial']);
   await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'trial']);
   t.like(await specsOf('trial'), { trial_web: { labels: { 'io.kubernetes.namespace': 'trial' } } });
   await lab.tsctl(['chart', 'install', 'blog', at(''), '-n', 'live', '--wait']);
@@ -564,5 +564,5 @@ test('long: a clone takes the files of its original, and a release keeps its nam
   t.deepEqual(Object.keys(await specsOf('draft')), ['draft_blog-web']);
   for (const name of ['trial', 'draft']) await lab.tsctl(['stack', 'rm', name]);
   t.notRegex(await lab.tsctl(['network', 'ls']), /trial|draft/);
-  t.deepEqual(Object.keys(await specsOf('site')), ['site_web']);
+  t.deepEqual(Object.keys(await specsOf('store')), ['store_web']);
 });
