@@ -78,8 +78,9 @@ const makingWay: readonly (readonly [SnapshotKind, number])[] = [
   ['restore', 0.05],
 ];
 
-/** A younger snapshot of the kind `copy` frees next to nothing. */
+/** A younger snapshot of the kind `copy` usually frees little, so it stays until writes are about to fail. */
 const copyAgeMinMs: Ms = 300_000;
+const lastFreePart = 0.02;
 
 export const isShortOfSpace = (freePart: number): boolean =>
   makingWay.some(([, limit]) => freePart < limit);
@@ -91,7 +92,7 @@ export function nextToMakeWay(
   nowMs: Ms,
 ): Snapshot | undefined {
   const isOldEnough = ({ kind, atMs }: Snapshot): boolean =>
-    kind !== 'copy' || nowMs - atMs > copyAgeMinMs;
+    kind !== 'copy' || nowMs - atMs > copyAgeMinMs || freePart < lastFreePart;
   return makingWay
     .filter(([, limit]) => freePart < limit)
     .flatMap(([kind]) => candidates.filter((one) => one.kind === kind))

@@ -200,3 +200,20 @@ test.serial(
     t.deepEqual(await host.snapshots(), [ids[0], ids[2]]);
   },
 );
+
+test.serial(
+  'long: the base of a standby copy makes way at once when it has filled the volume',
+  async (t) => {
+    const host = new DiskHost(t);
+    const files = await host.create(btrfs);
+    sh(files, 'head -c 150M /dev/zero >first');
+    const base = nextId('copy', 'b').replace(/^\d+/, String(Date.now()));
+    await host.take(base);
+    sh(files, 'rm first; head -c 150M /dev/zero 2>/dev/null >second || :; sync -f .');
+    await poll(
+      'its space is free',
+      () => Number(sh(files, 'stat -f -c %a .')) * 4_096 > 60 * mebibyte,
+    );
+    t.deepEqual(await host.snapshots(), []);
+  },
+);
