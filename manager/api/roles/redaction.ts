@@ -198,10 +198,13 @@ export const withMessages = {
   service(service: Service, rewrite: Rewrite): Service {
     const { updateStatus, jobStatus } = service;
     if (updateStatus === undefined && jobStatus === undefined) return service;
-    const quoting: Rewrite = (message) => afterColon(message, rewrite);
     return {
       ...service,
-      updateStatus: rewriteStatus(updateStatus, quoting),
+      updateStatus: updateStatus && {
+        ...updateStatus,
+        message: afterColon(updateStatus.message, rewrite),
+        cause: updateStatus.cause && rewrite(updateStatus.cause),
+      },
       jobStatus: jobStatus && {
         ...jobStatus,
         runs: jobStatus.runs.map((run) => ({ ...run, message: rewrite(run.message) })),
