@@ -31,8 +31,9 @@ async function survival({ report, image, deb }: Setting): Promise<void> {
     'PostgreSQL on two copies': () => copies.createDatabase(cluster),
     'a power cut of each host in turn': () => copies.switchOffEach(cluster, requestSite),
     'a partition': () => copies.cutOffPrimary(cluster),
-    'a full disk under the secondary': () => copies.fillSecondary(cluster),
+    // First, since a node gets no tasks for a while after its disk was full.
     'a drain': () => copies.drainPrimary(cluster),
+    'a full disk under the secondary': () => copies.fillSecondary(cluster),
     'the volume grows, and loses and regains its second copy': () => copies.changeInUse(cluster),
     'a reboot of all': () => copies.rebootAll(cluster),
     'the volume is removed': () => copies.removeDatabase(cluster),
