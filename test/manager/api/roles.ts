@@ -148,13 +148,8 @@ async function twoStacks(options: TestControlOptions = {}) {
       for (const task of tasksOf(service, name, other)) tx.create('task', task);
       const message = `update paused after a failure: ${name}-output, preempted by ${other}_web.1`;
       const { specVersion } = service;
-      const updateStatus = UpdateStatus.create({
-        state: UpdateState.PAUSED,
-        specVersion,
-        message,
-        cause: message,
-      });
-      tx.update('service', { ...service, updateStatus });
+      const paused = { state: UpdateState.PAUSED, specVersion, message, cause: message };
+      tx.update('service', { ...service, updateStatus: UpdateStatus.create(paused) });
       tx.update('stack', { ...stack, status: StackStatus.create({ message: `${name}-output` }) });
     }
   });
