@@ -223,7 +223,7 @@ const decided = {
     mtu`,
   VolumeSpec: 'name labels options backup storage | driver isShared',
   VolumeStorage: `snapshotPeriodMs snapshotKeep standbyPeriodMs copies | sizeBytes filesystem
-    skipsDeploymentSnapshots resetFields comparePeriodMs`,
+    skipsDeploymentSnapshots resetFields comparePeriodMs access`,
 } as const;
 
 test('for each field of a spec, it has been decided what it means for a clone', (t) => {
