@@ -95,6 +95,14 @@ function filesOf(t: ExecutionContext, files: Record<string, string>): (name: str
   return (name) => join(chart, name);
 }
 
+test('a dry run names the floating address that a load balancer asks for', async (t) => {
+  const spec =
+    'spec: {type: LoadBalancer, loadBalancerIP: 192.0.2.7, selector: {app: lb}, ports: [{port: 8099}]}';
+  const at = filesOf(t, { 'lb.yaml': deployment('lb') + object('Service', 'lb', spec) });
+  const { stderr } = await lab.tryTsctl(['apply', '-f', at('lb.yaml'), '-n', 'lb', '--dry-run']);
+  t.regex(stderr, /would create the floating address 192\.0\.2\.7/);
+});
+
 test('long: a second file adds to the first, until --prune', async (t) => {
   const at = filesOf(t, {
     'all/web.yaml':
@@ -546,8 +554,8 @@ test('long: a clone takes the files of its original, and a release keeps its nam
       'name: "{{ .Release.Name }}-web"',
     ),
   });
-  await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'site']);
-  await lab.tsctl(['stack', 'clone', 'site', 'trial']);
+  await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'store']);
+  await lab.tsctl(['stack', 'clone', 'store', 'trial']);
   await lab.tsctl(['apply', '-f', at('web.yaml'), '--name', 'trial']);
   t.like(await specsOf('trial'), { trial_web: { labels: { 'io.kubernetes.namespace': 'trial' } } });
   await lab.tsctl(['chart', 'install', 'blog', at(''), '-n', 'live', '--wait']);
@@ -556,5 +564,5 @@ test('long: a clone takes the files of its original, and a release keeps its nam
   t.deepEqual(Object.keys(await specsOf('draft')), ['draft_blog-web']);
   for (const name of ['trial', 'draft']) await lab.tsctl(['stack', 'rm', name]);
   t.notRegex(await lab.tsctl(['network', 'ls']), /trial|draft/);
-  t.deepEqual(Object.keys(await specsOf('site')), ['site_web']);
+  t.deepEqual(Object.keys(await specsOf('store')), ['store_web']);
 });

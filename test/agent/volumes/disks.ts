@@ -153,6 +153,25 @@ test.serial(
   },
 );
 
+test.serial(
+  'long: a volume that is too full for a snapshot says so, and has one once it has grown',
+  async (t) => {
+    const host = new DiskHost(t);
+    const files = await host.create(btrfs);
+    sh(
+      files,
+      'for name in a b c; do head -c 300M /dev/zero 2>/dev/null >$name || :; sync -f .; done',
+    );
+    await t.throwsAsync(host.take(nextId('manual', 'one')), {
+      code: 'DISK_FULL',
+      message: /grow it/,
+    });
+    const disk = { ...btrfs, sizeBytes: 400 * mebibyte };
+    await host.volumes.sized.grow({ volume: dataAt(1), disk, isFinal: false });
+    await t.notThrowsAsync(host.take(nextId('manual', 'one')));
+  },
+);
+
 test.serial('long: a snapshot is refused while a subvolume would be left out', async (t) => {
   const host = new DiskHost(t);
   sh(await host.create(btrfs), 'mkdir a; btrfs subvolume create a/inner');
@@ -179,5 +198,22 @@ test.serial(
       { deadlineMs: 60_000 },
     );
     t.deepEqual(await host.snapshots(), [ids[0], ids[2]]);
+  },
+);
+
+test.serial(
+  'long: the base of a standby copy makes way at once when it has filled the volume',
+  async (t) => {
+    const host = new DiskHost(t);
+    const files = await host.create(btrfs);
+    sh(files, 'head -c 150M /dev/zero >first');
+    const base = nextId('copy', 'b').replace(/^\d+/, String(Date.now()));
+    await host.take(base);
+    sh(files, 'rm first; head -c 150M /dev/zero 2>/dev/null >second || :; sync -f .');
+    await poll(
+      'its space is free',
+      () => Number(sh(files, 'stat -f -c %a .')) * 4_096 > 60 * mebibyte,
+    );
+    t.deepEqual(await host.snapshots(), []);
   },
 );
