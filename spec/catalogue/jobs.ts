@@ -3,9 +3,9 @@ import { ConcurrencyPolicyNames, JobConfig, JobSchedule } from '#proto';
 import type { ConcurrencyPolicy } from '#proto';
 import { limits } from '../limits.ts';
 import { open, setting, table } from './table.ts';
-import { choice, duration, integer, text } from './values.ts';
+import { choice, countUpTo, duration, text } from './values.ts';
 
-const runs = integer(0, limits.runsKeptMax);
+const runs = countUpTo(limits.runsKeptMax);
 const concurrency = choice<ConcurrencyPolicy>('policy', ConcurrencyPolicyNames);
 
 const schedule = table(JobSchedule, {
@@ -34,7 +34,7 @@ const schedule = table(JobSchedule, {
 });
 
 export const job = table(JobConfig, {
-  backoffLimit: setting('backoff-limit', integer(0, limits.attemptsMax), open, {
+  backoffLimit: setting('backoff-limit', countUpTo(limits.attemptsMax), open, {
     help: 'number of task failures to tolerate before the job fails (default 6, or --replicas if higher)',
     label: 'Back-off limit',
     kubernetes: 'job.backoffLimit',

@@ -4,10 +4,10 @@ import { limits } from '../limits.ts';
 import { parseBytes } from '../scalars/bytes.ts';
 import { checked, coded, onStacks, open, setting, table } from './table.ts';
 import type { Access } from './table.ts';
-import { cpus, integer, memory } from './values.ts';
+import { countUpTo, cpus, memory } from './values.ts';
 import type { Value } from './values.ts';
 
-const pids = integer(0, limits.pidsMax);
+const pids = countUpTo(limits.pidsMax);
 const pidsMax = 16_384;
 
 const fewPids: Access<number, unknown> = {

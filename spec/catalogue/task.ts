@@ -6,7 +6,7 @@ import { placement } from './placement.ts';
 import { resources } from './resources.ts';
 import { checked, coded, each, onNode, onStacks, open, ruled, setting, table } from './table.ts';
 import type { Found } from './table.ts';
-import { choice, duration, integer, onOff, text } from './values.ts';
+import { choice, countUpTo, duration, onOff, text } from './values.ts';
 import type { Value } from './values.ts';
 
 const condition = choice<proto.RestartCondition>('when', proto.RestartConditionNames);
@@ -28,7 +28,7 @@ export const restart = table(proto.RestartPolicy, {
   delayMaxMs: setting('restart-max-delay', duration(), open, {
     help: 'maximum delay between restarts (default 1m)',
   }),
-  attemptsMax: setting('restart-max-attempts', integer(0, limits.attemptsMax), open, {
+  attemptsMax: setting('restart-max-attempts', countUpTo(limits.attemptsMax), open, {
     help: 'maximum number of restarts before giving up; 0 = unlimited (default 0)',
     label: 'Max attempts',
     compose: 'deploy.restart_policy.max_attempts',
@@ -64,7 +64,7 @@ const dns = table(proto.DnsConfig, {
 });
 
 /** Up to the OCI runtimes' limit. */
-const groupId = integer(0, 2 ** 31 - 1);
+const groupId = countUpTo(2 ** 31 - 1, Number.MAX_SAFE_INTEGER);
 const groupOrNone: Value<number> = {
   ...groupId,
   placeholder: 'gid',

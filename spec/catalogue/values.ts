@@ -5,6 +5,7 @@ import { parseBytes, parseCpu } from '../scalars/bytes.ts';
 import { parseChoice } from '../scalars/choice.ts';
 import { parseDuration } from '../scalars/duration.ts';
 import { parseInteger } from '../scalars/integer.ts';
+import { countMax } from '../service/settings/setting.ts';
 import { shortDuration } from '../units.ts';
 import { invalid, requireDuration, requireEnum, requireRange } from '../validation/invalid.ts';
 
@@ -39,6 +40,12 @@ export const integer = (min: number, max: number): Value<number> => ({
   placeholder: 'n',
   parse: (name, given) => parseInteger(name, given, min, max),
   check: (field, name, value) => requireRange(field, name, value, min, max),
+});
+
+/** Its flag takes any count up to `parsedMax`, so that one above `max` exits with 1, which scripts may rely on. */
+export const countUpTo = (max: number, parsedMax: number = countMax): Value<number> => ({
+  ...integer(0, max),
+  parse: integer(0, parsedMax).parse,
 });
 
 export const taskCount = integer(0, limits.replicasMax);

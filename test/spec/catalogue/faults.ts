@@ -306,6 +306,21 @@ test("a manager's refusal of a deployment has the line, and exits with 1", async
   t.is(code, 1);
 });
 
+test('a count above the limit of the cluster exits with 1, and what is no count with 2', async (t) => {
+  const manager = await aManager();
+  const create = ['service', 'create', '--detach', '--no-resolve-image', '--name', 'a'];
+  const job = ['--mode', 'replicated-job', '--schedule', '@daily'];
+  const names = `limit-pids reserve-pids fs-group restart-max-attempts backoff-limit
+    completed-runs-kept failed-runs-kept`.split(/\s+/);
+  for (const name of names) {
+    const flags = [...create, ...(/backoff|runs/.test(name) ? job : []), `--${name}`];
+    const above = await tsctl(manager, [...flags, cases[name]?.bad ?? '', 'a']);
+    t.regex(above.err, new RegExp(`--${name} .* 0 to `));
+    t.is(above.code, 1, name);
+    t.is((await tsctl(manager, [...flags, 'many', 'a'])).code, 2, name);
+  }
+});
+
 test('a refusal for the host permission has the line, and that of an older manager stays', async (t) => {
   const read = await readFiles(file('    privileged: true'), { name: 'shop' });
   const options = { readFile: () => Promise.reject(new Error('no files')), warn: () => {} };
