@@ -105,7 +105,7 @@ function convertedStack(
   cluster: ClusterFacts,
 ): Promise<ConvertedStack & SupportReport> {
   const readFile = (path: string): Promise<LocalFile> => readLocalFile(path, front.signal);
-  return convertProject(read, { readFile, ...cluster, nameOf: front.nameOf, warn: front.warn });
+  return convertProject(read, { readFile, ...cluster, warn: front.warn });
 }
 
 function withImages(

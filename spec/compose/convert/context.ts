@@ -4,7 +4,6 @@ import { UsageError } from '#lib';
 import type { ComposeProject, ComposeService } from '../model.ts';
 import type { LocalFile } from '../local-file.ts';
 import { stackLabel } from '../../stack-label.ts';
-import type { NameOf } from '../../service/settings/setting.ts';
 
 export interface DeployedVolume {
   readonly name: string;
@@ -69,7 +68,6 @@ export interface Sources {
   readonly proxies?: DeployedProxies | undefined;
   /** Unset without a cluster; needed only for projects that mount Docker's socket. */
   readonly sockets?: DeployedSockets | undefined;
-  readonly nameOf?: NameOf | undefined;
 }
 
 export interface Context extends Sources {

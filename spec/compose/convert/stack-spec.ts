@@ -88,8 +88,7 @@ export function stackSpecOf(
   return { spec: { ...spec, services }, warnings: [...context.warnings] };
 }
 
-export interface ConvertOptions
-  extends Pick<Sources, 'deployed' | 'proxies' | 'sockets' | 'nameOf'> {
+export interface ConvertOptions extends Pick<Sources, 'deployed' | 'proxies' | 'sockets'> {
   readonly readFile: (path: string) => Promise<LocalFile>;
   /** Gets the warnings of a conversion that fails. */
   readonly warn: (text: string) => void;
