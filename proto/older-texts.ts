@@ -1,5 +1,5 @@
 /**
- * Facts that versions before 0.9.0 gave only as sentences, in stored objects, in reports of agents and in answers of
+ * Facts that versions before 0.10.0 gave only as sentences, in stored objects, in reports of agents and in answers of
  * managers. Each function returns the field, or else reads it from the sentence. The wording here is that of those
  * versions: it stays when today's messages change.
  */

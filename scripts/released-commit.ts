@@ -8,6 +8,7 @@ export const releases = [
   '2e1eb0f6b6f9ee57cb79d9dfcc098629fc5e1c36',
   '066f761a1e97b450f2f9e18a0e1900b76b95abb3',
   '4e3471376fcfd5e68316763e5df7c35016a19274',
+  '5e8619f0e68747ceef0385af87999c2b39520c83',
 ] as const;
 
 const fetchDeadlineMs = 60_000;

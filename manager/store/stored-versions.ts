@@ -5,7 +5,7 @@
  */
 
 /** The highest version that this build supports. Increment it with the first addition after a release. */
-export const storeVersion = 8;
+export const storeVersion = 9;
 
 /** Set by users: rejected below this cluster version. */
 export const neededVersions: Readonly<Record<string, number>> = {
@@ -30,7 +30,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'ContainerSpec.health': 1,
   'ContainerSpec.ulimits': 1,
   'ContainerSpec.oomScoreAdj': 1,
-  'ContainerSpec.cpuShares': 8,
+  'ContainerSpec.cpuShares': 9,
   'ContainerSpec.secrets': 1,
   'ContainerSpec.security': 1,
   'ContainerSpec.isPrivileged': 1,
@@ -71,7 +71,7 @@ export const neededVersions: Readonly<Record<string, number>> = {
   'UpdateConfig.partition': 6,
   'UpdateStatus.canary': 1,
   'UpdateStatus.resumedAtMs': 1,
-  'UpdateStatus.pause': 8,
+  'UpdateStatus.pause': 9,
   'Mount.kind=CLUSTER': 1,
   'ServiceSpec.volumeLoss': 1,
   'StoreAction.stack': 2,
@@ -174,7 +174,7 @@ export const awaitedVersions: Readonly<Record<string, number>> = {
   'Task.jobFailures': 1,
   'Task.volumes': 1,
   'Task.stopReason': 3,
-  'Task.isStoppedForVolume': 8,
+  'Task.isStoppedForVolume': 9,
   'Task.isLost': 3,
   'Task.usesNames': 5,
   'Task.usesSelectors': 6,

@@ -23,8 +23,8 @@ async function running(storeVersion: number, service: Service): Promise<Orchestr
   return world;
 }
 
-for (const version of [7, 8]) {
-  const hasFields = version === 8;
+for (const version of [8, 9]) {
+  const hasFields = version === 9;
 
   test(`cluster version ${version}: a pause by a user is told from one after a failure`, async (t) => {
     const update = UpdateConfig.create({ parallelism: 1, monitorMs: 5_000 });
