@@ -18,7 +18,10 @@ const kinds: readonly RegExp[] = [
 ];
 
 export function readNamePromises(): readonly string[] {
-  const files = globSync([`${folders}/**/*.ts`, 'bin/*', 'spec/stack-label.ts'], { cwd: project });
+  const files = globSync(
+    [`${folders}/**/*.ts`, 'bin/*', 'spec/{stack-label,placement/reserved-taints}.ts'],
+    { cwd: project },
+  );
   const text = files.map((file) => readFileSync(join(project, file), 'utf8')).join('\n');
   return kinds.flatMap((kind) => text.match(kind) ?? []);
 }
