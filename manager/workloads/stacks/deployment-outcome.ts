@@ -35,7 +35,7 @@ function isRolledBack(service: Service): boolean {
 }
 
 /**
- * The service, unless it was changed or removed outside the stack since the deployment: then it is no longer tracked.
+ * The service, unless it was changed or removed outside the stack since the deployment: then it is not rolled back.
  * If the service rolled itself back, it is still returned, since that fails the deployment. Forced updates and rotations
  * of secrets are no such change: its tasks still have the spec that was deployed.
  */
@@ -63,8 +63,9 @@ export function deploymentOutcome(
     return { kind: 'failed', message: disks.message, service: '', taskId: '' };
   const late: Service[] = [];
   for (const state of revision.services) {
-    const service = deployedService(tx, state);
-    if (service === undefined) continue;
+    // Also if it was updated by hand meanwhile: a deployment has succeeded only once its services work.
+    const service = tx.get('service', state.id);
+    if (service === undefined || service.isRemoving || state.specVersion === 0) continue;
     const progress = progressOf({
       service,
       tasks: tx.tasksOfService(service.id),

@@ -175,6 +175,26 @@ test('scaling and a fix of a new service during the deployment are kept', async 
   t.deepEqual(world.images(), { shop_web: ['web:1', 'web:1'], shop_db: ['db:fix'] });
 });
 
+test('a deployment does not succeed because its failing service was updated by hand', async (t) => {
+  const world = await deployed([web('web:1')]);
+  world.agents.startMs = 3_600_000;
+  await world.deploy([web('web:2')], {}, { timeoutMs: 30_000 });
+  await world.clock.advance(500);
+  await update(world, web('web:3'));
+  t.is(await ended(world), 'ROLLED_BACK');
+  t.regex(world.stack()?.status?.message ?? '', /^it was not ready by the deployment's deadline/);
+  t.is(world.named('shop_web')?.spec?.task?.containers[0]?.image, 'web:3');
+});
+
+test('a deployment succeeds once its failing service is mended by hand', async (t) => {
+  const world = await deployed([web('web:1'), db('db:1')]);
+  await world.deploy([web('bad'), db('db:2')]);
+  await world.clock.advance(500);
+  await update(world, web('web:fix'));
+  t.is(await ended(world), 'DEPLOYED');
+  t.deepEqual(world.images(), { shop_web: ['web:fix'], shop_db: ['db:2'] });
+});
+
 test('a rollback does not return to an update that had failed', async (t) => {
   const world = await deployed([web('web:1', { replicas: 2 })]);
   await update(world, web('bad', { replicas: 2 }));
