@@ -121,7 +121,10 @@ export async function installRelease(
     warn: warner(cli),
   };
   const prepared = await prepareRelease(chart, values, release, options);
-  const { notes } = prepared;
+  const { notes, located } = prepared;
+  const refuse = (error: unknown): never => {
+    throw located?.(error) ?? error;
+  };
   const stored = await withStorableHooks(cli, connection, prepared.spec);
   const spec = flags.withRegistryAuth === true ? withLogins(cli, stored) : stored;
   const settings = {
@@ -132,12 +135,12 @@ export async function installRelease(
     timeoutMs,
   };
   if (isPlanWanted(flags)) {
-    await planDeployment(cli, connection, { ...settings, spec }, flags);
+    await planDeployment(cli, connection, { ...settings, spec }, flags).catch(refuse);
     return;
   }
   const isDetached = flags.detach === true;
   const isQuiet = flags.quiet === true;
-  await deployStack(cli, connection, spec, { ...settings, isDetached, isQuiet });
+  await deployStack(cli, connection, spec, { ...settings, isDetached, isQuiet }).catch(refuse);
   // After Ctrl-C, nobody knows yet how it ends.
   if (cli.signal.aborted) return;
   const done = `${isUpgrade ? 'upgraded' : 'installed'}${isDetached ? ' in the background' : ''}`;

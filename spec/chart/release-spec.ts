@@ -4,7 +4,7 @@ import type { ServiceSpec, StackSpec } from '#proto';
 import { UsageError } from '#lib';
 import type { ComposeProject, ReadProject } from '../compose/index.ts';
 import { checkSupport } from '../compose/check-support.ts';
-import { checkStack } from '../compose/check-stack.ts';
+import { checkStack, locatedInProject } from '../compose/check-stack.ts';
 import type {
   DeployedProxies,
   DeployedSockets,
@@ -33,6 +33,8 @@ import { mountsDockerSocket } from '../compose/convert/docker-socket.ts';
 export interface PreparedRelease {
   readonly spec: StackSpec;
   readonly notes: string;
+  /** Gives a manager's error about a field of `spec` its place in the templates. Only for Compose files. */
+  readonly located?: (error: unknown) => unknown;
 }
 
 const isLocal = (path: string): boolean => path.startsWith(`${chartRoot}/`);
@@ -102,14 +104,14 @@ export async function stackOf(
   name: string,
   rendered: RenderedChart,
   options: StackOptions = {},
-): Promise<RenderedStack> {
+): Promise<RenderedStack & Pick<PreparedRelease, 'located'>> {
   const read = await projectOf(name, rendered, options);
   const proxies = hasRouters(read.project) ? await options.readProxies?.() : undefined;
   const sockets = mountsDockerSocket(read.project) ? await options.readSockets?.() : undefined;
   try {
     const stack = convertedStack(name, rendered, read, options, { proxies, sockets });
     if (options.isChecked === true) checkStack(read.project, stack.spec);
-    return stack;
+    return { ...stack, located: (error) => locatedInProject(read, stack.spec, error) };
   } catch (error) {
     throw error instanceof UsageError ? read.errorWithLocation(error) : error;
   }
@@ -119,7 +121,7 @@ function convertedStack(
   name: string,
   rendered: RenderedChart,
   { project, tests, warnings, withLocation }: Awaited<ReturnType<typeof projectOf>>,
-  { deployed, nameOf }: StackOptions,
+  { deployed }: StackOptions,
   cluster: Pick<Sources, 'proxies' | 'sockets'>,
 ): RenderedStack {
   const support = checkSupport(project);
@@ -133,7 +135,6 @@ function convertedStack(
     isLocal,
     deployed,
     ...cluster,
-    nameOf,
   });
   const testNames = new Set([...tests].map((key) => `${name}_${key}`));
   const isTest = (service: ServiceSpec): boolean => testNames.has(service.name);
@@ -188,9 +189,9 @@ async function releaseStack(
       spec: kubernetesStack(rendered, release, state, { resolved, render }, { ...options, warn }),
       notes,
     };
-  const { spec, warnings } = await stackOf(release.name, rendered, options);
+  const { warnings, ...stack } = await stackOf(release.name, rendered, options);
   for (const message of warnings) warn(message);
-  return { spec, notes };
+  return { ...stack, notes };
 }
 
 /** `given`: the user's values, without the chart's defaults. */
@@ -202,9 +203,9 @@ export async function prepareRelease(
 ): Promise<PreparedRelease> {
   const resolved = resolveValues(chart, given);
   await checkValues(resolved);
-  const { spec, notes } = await releaseStack(resolved, release, options);
+  const { spec, ...rest } = await releaseStack(resolved, release, options);
   const { name, version, appVersion } = chart.metadata;
   const values = JSON.stringify(withoutSecrets(resolved, given));
   const whole = { ...spec, chart: ChartRelease.create({ name, version, appVersion, values }) };
-  return { spec: withKeptSecrets(whole, options.nameOf ?? plainName), notes };
+  return { spec: withKeptSecrets(whole, options.nameOf ?? plainName), ...rest };
 }

@@ -16,6 +16,7 @@ import {
 import type { DeployStackRequest } from '#proto';
 import { chartFolder } from '#test/_support/chart-folder';
 import { FakeDaemon, tsctl } from '#test/_support/fake-cli';
+import { aManager } from '#test/_support/stack-cli';
 
 const files = {
   'values.yaml': 'image: postgres\npassword: ""\nsize: 1\n',
@@ -135,4 +136,13 @@ test('a missing release does not prevent uninstalling the others', async (t) => 
   const { code, err } = await tsctl(manager, ['chart', 'uninstall', '-d', 'db', 'old']);
   t.deepEqual([code, err], [1, "tsctl: release old not found: see 'tsctl chart ls'\n"]);
   t.deepEqual(removed, ['db']);
+});
+
+test("a manager's refusal names the template and the attribute", async (t) => {
+  const template = 'services:\n  web:\n    image: a\n    cpu_shares: 999999\n';
+  const { chart } = chartFolder(t, 'db', { 'templates/web.yaml': template });
+  const manager = await aManager();
+  const { code, err } = await tsctl(manager, ['chart', 'install', 'db', chart, '-d']);
+  t.regex(err, /templates\/web.yaml\S*4:\d+: services.web.cpu_shares: is 999999/);
+  t.is(code, 1);
 });
