@@ -23,6 +23,14 @@ export function amountsOf(container: Field, name: string): Amounts {
 /** CPU and memory of one container; undefined if it has neither. */
 export function resourcesOf(container: Field): ResourceRequirements | undefined {
   const [cpu, memory] = [amountsOf(container, 'cpu'), amountsOf(container, 'memory')];
+  for (const key of ['limits', 'requests']) {
+    const field = container.get('resources', key, 'memory');
+    const [, digits] = /^(\d{1,5})m$/.exec(field.text() ?? '') ?? [];
+    if (digits !== undefined)
+      field.note(
+        `m means thousandths of a byte, so this is raised to 4Mi: did you mean ${digits}Mi?`,
+      );
+  }
   const part = (key: keyof Amounts): Resources | undefined =>
     cpu[key] + memory[key] === 0
       ? undefined
