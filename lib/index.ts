@@ -39,6 +39,8 @@ export {
 export type { ErrorCode } from './errors.ts';
 export { bytesOf, durationOf, durationText, humanBytes, humanMemory } from './units.ts';
 export { newId, shortId } from './ids.ts';
+export { allCapabilities, defaultCapabilities, findCapability } from './linux.ts';
+export { findSignal, signalMax, signalNames } from './linux.ts';
 export { rateLimitedLogger } from './rate-limited-log.ts';
 export { silentLogger } from './log.ts';
 export type { Logger } from './log.ts';

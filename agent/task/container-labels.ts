@@ -2,6 +2,7 @@
  * What the agent stores in a container's labels: how to stop it, and how often its start was interrupted. This makes both
  * available for containers found after an agent restart, even if their task is no longer known. Pure.
  */
+import { findSignal } from '#lib';
 import type { ContainerSpec } from '#proto';
 import type { ContainerState, ImageConfig } from '../runtime/port.ts';
 
@@ -23,6 +24,9 @@ const signalLabel = 'tessera.stop.signal';
 const graceLabel = 'tessera.stop.grace-ms';
 const lastLabel = 'tessera.stop.last';
 
+/** An image, or a spec that an older version has accepted, may name a signal that does not exist. */
+const usable = (signal: string): string => (findSignal(signal) === undefined ? 'SIGTERM' : signal);
+
 export function stopPolicy(
   spec: ContainerSpec | undefined,
   image: ImageConfig | undefined,
@@ -30,7 +34,7 @@ export function stopPolicy(
   const requested = spec?.stopSignal ?? '';
   const signal = requested === '' ? (image?.stopSignal ?? '') : requested;
   return {
-    signal: signal === '' ? 'SIGTERM' : signal,
+    signal: usable(signal),
     graceMs: Math.min(spec?.stopGracePeriodMs ?? stopGraceDefaultMs, stopGraceMaxMs),
   };
 }
@@ -47,7 +51,7 @@ export function stopPolicyOf(labels: Labels): StopPolicy | undefined {
   const graceMs = Number(labels[graceLabel]);
   if (signal === undefined || signal === '' || !Number.isFinite(graceMs) || graceMs < 0)
     return undefined;
-  return { signal, graceMs: Math.min(graceMs, stopGraceMaxMs) };
+  return { signal: usable(signal), graceMs: Math.min(graceMs, stopGraceMaxMs) };
 }
 
 /** A container whose start was interrupted this often is not re-created. */

@@ -1,4 +1,5 @@
 /** The settings of a container that reach beyond it. */
+import { defaultCapabilities, findCapability } from '#lib';
 import { MountKind } from '#proto';
 import type { Mount, Ulimit } from '#proto';
 import { quoted } from '../validation/invalid.ts';
@@ -7,12 +8,9 @@ import type { Found } from './table.ts';
 
 const words = (text: string): readonly string[] => text.split(/\s+/);
 
-/** Every container has these, so they can be added again after `--cap-drop ALL`. */
-const defaultCapabilities = words(`AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD
-  NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT`);
-
+/** Every container has the defaults, so they can be added again after `--cap-drop ALL`. */
 export const capabilityNeed = (name: string): Found =>
-  !defaultCapabilities.includes(name.replace(/^CAP_/, '')) && onNode(`--cap-add ${name}`);
+  !defaultCapabilities.includes(findCapability(name) ?? name) && onNode(`--cap-add ${name}`);
 
 /** They affect only the task's own namespaces: Kubernetes' baseline list, and the length of listen queues. */
 const safeSysctls = words(`kernel.shm_rmid_forced net.core.somaxconn net.ipv4.ip_local_port_range

@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { allCapabilities, capabilitiesOf } from './oci/capabilities.ts';
+import { allCapabilities } from '#lib';
+import { capabilitiesOf } from './oci/capabilities.ts';
 import { runCommand } from '../../host/command-io.ts';
 import { cgroupVersion, hasSeccomp } from './host-info-io.ts';
 

@@ -1,5 +1,5 @@
 /** `docker stop`, `kill`, `wait`, `rm` and `container prune`. As in Swarm, a service replaces a task that has been stopped. */
-import { hasCode, messageOf, withDeadline } from '#lib';
+import { hasCode, messageOf, signalNames, withDeadline } from '#lib';
 import type { Ms } from '#lib';
 import { ControlService, isStandalone } from '#proto';
 import { endingWith } from '../connections.ts';
@@ -23,11 +23,6 @@ import { disableRestarts, hasRestartPolicy } from './update-job.ts';
 
 const killMsMax: Ms = 30_000;
 const graceMsMax: Ms = 24 * 3_600_000;
-/** By their numbers on Linux, from 1. */
-const signalNames =
-  'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS'.split(
-    ' ',
-  );
 
 /** Undefined if the query has none. */
 function signalOf({ query }: DockerRequest): string | undefined {

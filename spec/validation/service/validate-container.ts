@@ -1,3 +1,4 @@
+import { findCapability } from '#lib';
 import { MountKind, MountKindNames } from '#proto';
 import type { ContainerSpec, Mount } from '#proto';
 import { parseImageReference } from '../image-reference.ts';
@@ -100,13 +101,17 @@ function validateConfinement(at: string, container: ContainerSpec): void {
     ['capability_add', '--cap-add', container.capabilityAdd],
     ['capability_drop', '--cap-drop', container.capabilityDrop],
   ] as const;
+  // A privileged container has all of them, so its lists have no effect.
+  const known = container.isPrivileged
+    ? capabilityPattern
+    : { test: (name: string) => findCapability(name) !== undefined };
   for (const [field, flag, list] of capabilities)
     requireEach(
       `${at}.${field}`,
       flag,
       list,
       limits.capabilitiesMax,
-      capabilityPattern,
+      known,
       'use a capability such as CAP_NET_ADMIN, or ALL',
     );
   const names = Object.keys(container.sysctls);

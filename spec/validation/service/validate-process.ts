@@ -1,4 +1,5 @@
 /** How a container's processes start: command, environment, user and stop. */
+import { findSignal } from '#lib';
 import type { ContainerSpec } from '#proto';
 import { invalid, quoted, requireCount, byteLength } from '../invalid.ts';
 import { limits } from '../../limits.ts';
@@ -41,7 +42,7 @@ export function requireEach(
   flag: string,
   list: readonly string[],
   max: number,
-  pattern: RegExp,
+  pattern: Pick<RegExp, 'test'>,
   rule: string,
 ): void {
   requireCount(field, flag, list, max);
@@ -92,9 +93,10 @@ export function validateProcess(at: string, container: ContainerSpec): void {
     groupPattern,
     'use a group name or number',
   );
-  if (container.stopSignal !== '' && !signalPattern.test(container.stopSignal))
+  const { stopSignal } = container;
+  if (stopSignal !== '' && !(signalPattern.test(stopSignal) && findSignal(stopSignal)))
     throw invalid(
       `${at}.stop_signal`,
-      `invalid --stop-signal ${quoted(container.stopSignal)}: use a name such as SIGTERM`,
+      `invalid --stop-signal ${quoted(stopSignal)}: use a name such as SIGTERM`,
     );
 }

@@ -3,6 +3,7 @@ import { ClusterError } from '#lib';
 import { ContainerSpec, Mount, MountKind, ResourceRequirements, Resources, TaskSpec } from '#proto';
 import type { Task } from '#proto';
 import type { ImageConfig } from '#agent';
+import { stopPolicy, stopPolicyLabels, stopPolicyOf } from '#agent/task/container-labels';
 import { containerPlan, volumeNeeds } from '#agent/task/container-plan';
 import type { HeldResources } from '#agent/task/generic-resources';
 import { containersOf } from '#agent/task/task-spec';
@@ -192,4 +193,12 @@ test('users cannot set labels that agents read', (t) => {
 
 test('the plan has the CPU shares of its container', (t) => {
   t.is(planOf({ cpuShares: 512 }).cpuShares, 512);
+});
+
+test('a stop signal that does not exist gives way to SIGTERM, so that the container can be stopped', (t) => {
+  const spec = ContainerSpec.create({ stopSignal: 'SIGFOO' });
+  t.is(stopPolicy(spec, bare).signal, 'SIGTERM');
+  t.is(stopPolicy(undefined, { ...bare, stopSignal: 'SIGFOO' }).signal, 'SIGTERM');
+  t.is(stopPolicy(undefined, { ...bare, stopSignal: 'SIGRTMIN+3' }).signal, 'SIGRTMIN+3');
+  t.is(stopPolicyOf(stopPolicyLabels({ signal: 'SIGFOO', graceMs: 1 }))?.signal, 'SIGTERM');
 });

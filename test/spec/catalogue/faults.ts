@@ -12,7 +12,7 @@ import { optionKey, settings } from '#spec/service/settings/settings';
 import { checkedServiceSpec } from '#spec/validation';
 import { readFiles } from '#test/_support/compose';
 import { tsctl } from '#test/_support/fake-cli';
-import { object, refusal, workload, yamlOf } from '#test/_support/manifests';
+import { convert, object, refusal, workload, yamlOf } from '#test/_support/manifests';
 import { aCheckout, aManager, detached } from '#test/_support/stack-cli';
 
 /** Longer than a year, also as a number of seconds. */
@@ -272,6 +272,16 @@ const composeFaults: readonly (readonly [string, string, string])[] = [
     '6:9: services.web.ports[1]: protocol sctp is not supported: use tcp or udp',
   ],
   [
+    'a signal that does not exist',
+    file('    stop_signal: SIGFOO'),
+    '4:18: services.web.stop_signal: invalid stop_signal "SIGFOO": use a name such as SIGTERM',
+  ],
+  [
+    'a capability that does not exist',
+    file('    cap_add: [NET_ADMN]'),
+    '4:14: services.web.cap_add: invalid cap_add "NET_ADMN": use a capability such as CAP_NET_ADMIN, or ALL',
+  ],
+  [
     'a field that x-tessera does not have',
     file('    x-tessera:', '      priority: 1', '      prioritx: 2'),
     "6:17: services.web.x-tessera: unknown field 'prioritx': did you mean 'priority'?",
@@ -288,6 +298,12 @@ test('an error in a manifest names the container that has it', (t) => {
     refusal([workload('web', { pod: { initContainers: [{ name: 'a', image: 'a' }, large] } })]),
     /Deployment\/web: spec.template.spec.initContainers\[1\].resources.limits.cpu: 5000 is out of/,
   );
+});
+
+test('a manifest is warned of memory in thousandths of a byte', (t) => {
+  const containers = [{ name: 'a', image: 'a', resources: { limits: { memory: '128m' } } }];
+  const { warnings } = convert([workload('web', { pod: { containers } })]);
+  t.regex(warnings.join('\n'), /limits.memory: .*did you mean 128Mi/);
 });
 
 test('quoted values and commands keep their flags', (t) => {

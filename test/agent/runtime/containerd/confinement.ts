@@ -1,9 +1,8 @@
 import test from 'ava';
-import { ClusterError } from '#lib';
+import { ClusterError, allCapabilities, defaultCapabilities } from '#lib';
 import { SecurityOptions } from '#proto';
 import type { ContainerPlan } from '#agent';
 import { defaultProfile } from '#agent/runtime/containerd/oci/apparmor';
-import { allCapabilities, defaultCapabilities } from '#agent/runtime/containerd/oci/capabilities';
 import { confinementOf } from '#agent/runtime/containerd/oci/confinement';
 import { processLimits } from '#agent/runtime/containerd/oci/process-limits';
 import { seccompProfile } from '#agent/runtime/containerd/oci/seccomp';

@@ -1,12 +1,7 @@
 import test from 'ava';
-import { ClusterError } from '#lib';
+import { ClusterError, allCapabilities, defaultCapabilities } from '#lib';
 import type { ContainerPlan } from '#agent';
-import {
-  allCapabilities,
-  capabilitiesOf,
-  capabilitySet,
-  defaultCapabilities,
-} from '#agent/runtime/containerd/oci/capabilities';
+import { capabilitiesOf, capabilitySet } from '#agent/runtime/containerd/oci/capabilities';
 import { buildSpec } from '#agent/runtime/containerd/oci/oci-spec';
 import type { SpecContext } from '#agent/runtime/containerd/oci/oci-spec';
 import { signalNumber } from '#agent/runtime/containerd/signals';

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { defaultCapabilities } from '#lib';
 import {
   AffinityTerm,
   ContainerSpec,
@@ -22,7 +23,6 @@ import {
   VolumeBackupPolicy,
   VolumeSpec,
 } from '#proto';
-import { defaultCapabilities } from '#agent/runtime/containerd/oci/capabilities';
 import { liveTasksPort } from '#agent/network/live-tasks/peer-link';
 import { encryptedVxlanPort } from '#agent/network/wireguard/tunnel-address';
 import { stackSpecOf } from '#spec/compose/convert/stack-spec';
