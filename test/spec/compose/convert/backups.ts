@@ -4,7 +4,6 @@ import type { ComposeVolume } from '#spec/compose/model';
 import { stackSpecOf } from '#spec/compose/convert/stack-spec';
 import type { ConvertedStack } from '#spec/compose/convert/stack-spec';
 import { withUsedObjects } from '#spec/compose/used-objects';
-import { flagOf } from '../../../_support/compose.ts';
 
 const schedule = { 'backup-every': '24h', 'backup-to': 's3://b/shop', 'backup-secret': 'vault' };
 
@@ -23,7 +22,6 @@ function convert(
     files: new Map(),
     env: new Map(),
     isLocal: () => false,
-    nameOf: flagOf,
   });
 }
 
