@@ -103,5 +103,6 @@ export async function cutPower({ hosts, tsctl }: Cluster): Promise<void> {
     assert.deepEqual(text.split('\n').slice(0, count), expected);
   }
   await worker.run(`if pid_of shared; then exit 1; fi
-    for point in $(findmnt -n -l -t btrfs -o TARGET); do btrfs scrub start -B "$point"; done`);
+    for point in $(findmnt -n -l -t btrfs -o TARGET); do btrfs scrub start -B "$point"; done
+    rm -rf /var/lib/btrfs`);
 }
