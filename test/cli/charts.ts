@@ -240,7 +240,7 @@ test("push and pull authenticate with docker's credentials", async (t) => {
   const stranger = ['chart', 'pull', `${home}/web`, '--insecure-skip-tls-verify'];
   t.regex(
     (await tsctl(new FakeDaemon(), stranger)).err,
-    /authentication failed: run 'docker login /,
+    /denied access to charts\/web: .* log in with 'docker login /,
   );
   t.regex((await run('pull', `${home}/Web`)).err, /use oci:\/\/HOST/);
 });

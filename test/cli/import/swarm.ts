@@ -110,7 +110,8 @@ function comparable(given: ServiceSpec): object {
       mode,
     ]),
   }));
-  return { ...spec, task: { ...task, containers, networks: [] } };
+  // Without the fields that are undefined.
+  return JSON.parse(JSON.stringify({ ...spec, task: { ...task, containers, networks: [] } }));
 }
 
 test("a service means the same as when its spec is sent to Docker's API", async (t) => {
