@@ -1,5 +1,6 @@
 /** The fields that decide how a service is reached: its endpoint, routes and network policies. */
 import * as proto from '#proto';
+import { redactedText } from '#proto';
 import { parseDuration } from '../scalars/duration.ts';
 import { authServerOf } from '../service/route-url.ts';
 import { quoted, requireDuration } from '../validation/invalid.ts';
@@ -9,8 +10,6 @@ import { checked, each, onNode, open, ruled, setting, table } from './table.ts';
 import type { Found, Pairs } from './table.ts';
 import { choice } from './values.ts';
 import type { Value } from './values.ts';
-
-const { redactedText } = proto;
 
 /** Rounded up. */
 const secondsOfADay: Value<number> = {

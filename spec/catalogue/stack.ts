@@ -1,5 +1,6 @@
 /** The fields of a stack, and of its networks, volumes, secrets and configs. */
 import * as proto from '#proto';
+import { redactedText } from '#proto';
 import { sharingLabel } from '../stack-label.ts';
 import { quoted } from '../validation/invalid.ts';
 import { volumeStorage } from './container.ts';
@@ -7,8 +8,6 @@ import { hidden, hiddenText } from './hidden.ts';
 import { service } from './service.ts';
 import { checked, each, onNode, open, ruled, table } from './table.ts';
 import type { Pairs } from './table.ts';
-
-const { redactedText } = proto;
 
 const common = {
   name: checked,
