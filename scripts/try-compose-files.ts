@@ -8,7 +8,7 @@ import { UsageError } from '#lib';
 import type { Cli } from '#cli/cli';
 import { readProject } from '#spec/compose/index';
 import type { ProjectFiles } from '#spec/compose/index';
-import { readStack } from '#client/checkout/read-stack';
+import { readStack } from '#client/checkout/read-stack-io';
 import { projectFiles } from '#client/checkout/project-files-io';
 import { frontEnd } from '#cli/front-end';
 import { projectRequest } from '#cli/stack/project-flags';

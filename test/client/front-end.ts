@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import { readStack } from '#client/checkout/read-stack';
+import { readStack } from '#client/checkout/read-stack-io';
 import { connectTo } from '#client/client-io';
 import type { Connection } from '#client/connection';
 import type { FrontEnd } from '#client/front-end';

@@ -10,7 +10,7 @@ import { addExamples, ignoreRolesHelp } from '../../flags/shared-flags.ts';
 import { renderTable } from '../../output/table.ts';
 import { checkStack } from '#spec/compose/check-stack';
 import { addProjectFlags, projectRequest } from '../../stack/project-flags.ts';
-import { convertFiles, readFiles } from '#client/checkout/read-stack';
+import { convertFiles, readFiles } from '#client/checkout/read-stack-io';
 import type { ProjectFlags } from '../../stack/project-flags.ts';
 import { shownStack } from '#client/stack/revisions';
 import type { ProjectFiles } from '#spec/compose/index';

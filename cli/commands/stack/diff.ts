@@ -7,7 +7,7 @@ import type { DiffFlags } from '../../output/redacted-diff.ts';
 import type { Described } from '../../output/yaml-diff.ts';
 import { countMax } from '#spec/service/settings/setting';
 import { addProjectFlags, projectRequest } from '../../stack/project-flags.ts';
-import { readStack } from '#client/checkout/read-stack';
+import { readStack } from '#client/checkout/read-stack-io';
 import type { ProjectFlags } from '../../stack/project-flags.ts';
 import { listStackRevisions, readStackRevision, shownStack } from '#client/stack/revisions';
 import type { ShownRevision } from '#client/stack/revisions';
