@@ -1,35 +1,18 @@
 /** Runs the contract of DRBD on the kernels of two machines. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { kernelDrbd } from '#agent/volumes/mirror/drbd-io';
-import type { RunProgram } from '#agent/volumes/mirror/drbd-io';
-import { kernelTunnel } from '#agent/volumes/mirror/tunnel-io';
-import { MirrorOrder, WorkMirrors, volumeTunnelPort } from '#proto';
+import { volumeTunnelPort } from '#proto';
 import { contractVolume, drbdContract } from '#test/_support/drbd-contract';
 import type { DrbdHarness, DrbdHost } from '#test/_support/drbd-contract';
 import type { Machine } from './machines.ts';
+import { connectTunnels, directory, drbdOf, runDirectory } from './remote-drbd.ts';
 
-const directory = '/var/tmp/drbd-contract';
-const runDirectory = '/run/drbd-contract';
 const device = `/dev/drbd$(<${runDirectory}/${contractVolume}/minor)`;
 const waitMaxMs = 120_000;
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
-
-const runOn =
-  (machine: Machine): RunProgram =>
-  (_, argv) =>
-    machine.run(argv.map(quoted).join(' '));
 
 function hostOf(machine: Machine): DrbdHost {
-  const read = async (paths: readonly string[]): Promise<readonly string[]> => {
-    const text = await machine.run(
-      `for path in ${paths.join(' ')}; do [ ! -e $path ] || echo "$(<$path)"; echo @; done`,
-    );
-    return text.split('@').slice(0, -1);
-  };
-  const nodeId = machine.name;
   return {
-    nodeId,
-    drbd: kernelDrbd({ nodeId, directory, runDirectory, run: runOn(machine), read }),
+    nodeId: machine.name,
+    drbd: drbdOf(machine),
     async createFile() {
       const folder = `${directory}/${contractVolume}`;
       await machine.run(`mkdir -p ${folder}; fallocate -l 32M ${folder}/_copy`);
@@ -46,24 +29,6 @@ function hostOf(machine: Machine): DrbdHost {
       return Number((await machine.run(`dd if=${device} ${options}`)).replaceAll('\0', ''));
     },
   };
-}
-
-/** Each learns its key first, and then that of the other. Without `isUp` the tunnels are removed. */
-async function setTunnels(machines: readonly Machine[], isUp: boolean): Promise<void> {
-  const orders = [MirrorOrder.create({ volumeId: contractVolume })];
-  const apply = (keys: readonly string[]): Promise<readonly string[]> => {
-    const peers = machines.map(({ name: nodeId, address }, at) => ({
-      nodeId,
-      address,
-      publicKey: keys[at] ?? '',
-    }));
-    const work = WorkMirrors.create(isUp ? { orders, peers } : {});
-    return Promise.all(
-      machines.map((one) => kernelTunnel(one.name, runOn(one), () => undefined).apply(work)),
-    );
-  };
-  const keys = await apply([]);
-  if (isUp) await apply(keys);
 }
 
 /**
@@ -91,7 +56,7 @@ export async function testDrbdContract(
     },
   };
   await Promise.all(machines.map((machine) => machine.run('modprobe -a drbd loop wireguard')));
-  await setTunnels(machines, true);
+  await connectTunnels(machines, [contractVolume]);
   try {
     for (const one of drbdContract) {
       await one.run(harness).catch(async (cause: unknown) => {
@@ -106,7 +71,7 @@ export async function testDrbdContract(
       for (const step of ['resume', 'demote', 'down'] as const)
         await drbd[step](contractVolume).catch(() => undefined);
     await second.run(`${uncut} 2>/dev/null || :`);
-    await setTunnels(machines, false);
+    await connectTunnels(machines, []);
     await Promise.all(machines.map((one) => one.run(`rm -rf ${directory} ${runDirectory}`)));
   }
 }

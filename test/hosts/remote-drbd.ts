@@ -8,6 +8,7 @@ import { quoted } from './machines.ts';
 import type { Machine } from './machines.ts';
 
 export const directory = '/var/lib/copies';
+export const runDirectory = '/run/copies';
 
 const runOn =
   (host: Machine): RunProgram =>
@@ -19,7 +20,7 @@ export const drbdOf = (host: Machine): Drbd =>
   kernelDrbd({
     nodeId: host.name,
     directory,
-    runDirectory: '/run/copies',
+    runDirectory,
     run: runOn(host),
     read: async (paths) => {
       const script = `for path in ${paths.join(' ')}; do cat $path 2>/dev/null || :; echo @; done`;
@@ -27,6 +28,7 @@ export const drbdOf = (host: Machine): Drbd =>
     },
   });
 
+/** Each learns its key first, and then that of the other. Without volumes, the tunnels are removed. */
 export async function connectTunnels(
   hosts: readonly Machine[],
   volumeIds: readonly string[],
@@ -36,7 +38,7 @@ export async function connectTunnels(
     const peers = hosts.map(({ name: nodeId, address }, at) =>
       TunnelPeer.create({ nodeId, address, publicKey: keys[at] ?? '' }),
     );
-    const work = WorkMirrors.create({ orders, peers });
+    const work = WorkMirrors.create(orders.length > 0 ? { orders, peers } : {});
     return Promise.all(
       hosts.map((host) => kernelTunnel(host.name, runOn(host), () => undefined).apply(work)),
     );
