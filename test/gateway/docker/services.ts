@@ -167,7 +167,7 @@ test.serial(
         const answer = await docker.http('POST /services/create', written);
         if (answer.status !== 201) {
           t.is(answer.status, 400, answer.text);
-          t.regex(answer.text, /--(?:update|rollback)-\*|--endpoint-mode|--replicas-max-per-node/);
+          t.regex(answer.text, /--(?:update|rollback)-\*|EndpointSpec.Mode|Placement.MaxReplicas/);
           return;
         }
         accepted++;
