@@ -13,7 +13,8 @@ core.register_action('hold', { 'http-req' }, function(txn, wait_ms)
     core.msleep(10 + txn.f:fe_conn() // 5)
     -- After the gap of an update, about 50 a second go on. All at once would overflow a short listen queue.
     if own_ms and txn.c:nbsrv(backend) > 0 then
-      core.msleep(math.random(0, math.min(20 * txn.f:fe_conn(), 15000)))
+      -- Never 0: HAProxy 3.4 then loops until its watchdog ends it.
+      core.msleep(math.random(1, math.min(20 * txn.f:fe_conn(), 15000)))
     end
   end
 end, 1)

@@ -193,7 +193,8 @@ test.serial('long: requests wait in the gap of each further update', async (t) =
   proxy.route('a', { host: 'a.test' });
   await proxy.addTask('a', 'a0');
   await proxy.apply();
-  for (const number of [1, 2, 3, 4]) {
+  // Often enough to meet each of the random pauses after a gap.
+  for (let number = 1; number <= 80; number++) {
     proxy.autoscaledRoute('a', { host: 'a.test' });
     proxy.services.set('a', RoutedService.create({ ...proxy.services.get('a'), holdMs: 60_000 }));
     proxy.endpoints.clear();
