@@ -156,7 +156,7 @@ test('registry accepts charts from logged-in users', async (t) => {
   await lifecycle(t, 'registry', ['--set', 'port=8083', ...flags], 'delete=false', async () => {
     const push = ['tsctl', 'chart', 'push', join(charts, 'web'), 'oci://127.0.0.1:8083/charts'];
     const refused = await lab.tryExec('host2', push);
-    t.regex(refused.stderr, /authentication failed/);
+    t.regex(refused.stderr, /denied access .* 'docker login /);
     const env = ['env', `DOCKER_CONFIG=${folder}`];
     t.regex(await lab.exec('host2', [...env, ...push]), /^Pushed: .*\/charts\/web:1\.0\.0\n/);
   });
