@@ -2,7 +2,7 @@ import test from 'ava';
 import { readNodeCertificate } from '#manager/trust/ca/certificates-io';
 import { nodeManager } from '#manager/manager-io';
 import { InitRequest, JoinRequest, LocalService, LocalState, NodeRole } from '#proto';
-import { NodeState } from '#proto';
+import { ControlService, NodeState } from '#proto';
 import type { InitResponse } from '#proto';
 import { awaitReady, cluster, createService, info } from '../_support/daemon-cluster.ts';
 import { nodeOf, nodes, serviceNames, setRole } from '../_support/daemon-cluster.ts';
@@ -87,6 +87,7 @@ test('recovery works with expired certificates', async (t) => {
 
   two.clockShiftMs = 0;
   await two.start();
+  await poll('its manager has started', () => two.call(ControlService.getClusterStatus, {}));
   await awaitNoLeader(two);
   const made = await force(two);
   t.regex(made.notes.join('\n'), /Demoted to workers: host1\./);
