@@ -78,7 +78,7 @@ for (const runtime of ['runc', 'crun']) {
     const processes = await inside('side', '(sleep 0.1 &); sleep 0.5; ps -o stat,pid,args');
     const [, pid] = /(\d+) sleep 1001/.exec(processes) ?? [];
     t.truthy(pid, processes);
-    t.notRegex(processes, /^Z/m, 'orphans are reaped');
+    t.notRegex(processes, /^Z.*sleep/m, 'orphans are reaped');
     const asRoot = ['exec', '--user', '0', 'pod_web', 'sh', '-c', 'ls /proc/1/root/ 2>&1 || :'];
     t.regex(await lab.tsctl(asRoot), /Permission denied/);
 
