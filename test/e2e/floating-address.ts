@@ -182,11 +182,14 @@ test.serial('two holders are reported, and one yields when they hear each other'
   await moveTo('host2');
   await lab.tsctl(['alert', 'rule', 'update', '--after', '1s', 'address-held-twice']);
   const rule = 'type filter hook input priority 0; meta l4proto 112 drop;';
-  await lab.exec('host3', ['nft', `table ip deaf { chain input { ${rule} }; }`]);
-  await listed(/host2 and host3 hold it at once: let IP protocol 112/);
+  // Both, since a holder yields to a node of higher rank that it hears, and ranks follow the nodes' random ids.
+  const deaf = ['host2', 'host3'];
+  for (const host of deaf)
+    await lab.exec(host, ['nft', `table ip deaf { chain input { ${rule} }; }`]);
+  await listed(/(?:host2 and host3|host3 and host2) hold it at once: let IP protocol 112/);
   const alerts = (): Promise<string> => lab.tsctl(['alert', 'ls']);
   await poll('the alert fires', async () => (await alerts()).includes('held-twice'), patient);
-  await lab.exec('host3', ['nft', 'delete table ip deaf']);
+  for (const host of deaf) await lab.exec(host, ['nft', 'delete table ip deaf']);
   await heldBy(lab.hosts);
   t.true(await answered(address));
 });
